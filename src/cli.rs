@@ -42,7 +42,10 @@ impl Cli {
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-#[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "there is one, and it lives for the whole run"
+)]
 pub enum Command {
     /// Show service health and what needs attention
     Overview(commands::overview::Overview),
@@ -159,7 +162,8 @@ impl Command {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let may_read_a_part = self.may_read_a_part();
         if may_read_a_part {
-            let for_people = context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
+            let for_people =
+                context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
             commands::depth::choose(context, for_people)?;
         }
         match Box::pin(self.dispatch(context)).await {
@@ -232,7 +236,9 @@ impl Command {
             | Self::Completions(_)
             | Self::Man(_)
             | Self::Demo(_)
-            | Self::Help(_) => Err(Error::bug("an offline command requested a database connection")),
+            | Self::Help(_) => Err(Error::bug(
+                "an offline command requested a database connection",
+            )),
         }
     }
 }
@@ -246,8 +252,13 @@ mod tests {
     fn every_command_is_declared_and_only_changes_take_a_reason() {
         fn check(command: &clap::Command, path: &str) {
             if !command.has_subcommands() {
-                let takes_reason = command.get_arguments().any(|argument| argument.get_id() == "reason");
-                assert!(catalog::find(path).is_some(), "`{path}` is missing in domain/catalog.rs");
+                let takes_reason = command
+                    .get_arguments()
+                    .any(|argument| argument.get_id() == "reason");
+                assert!(
+                    catalog::find(path).is_some(),
+                    "`{path}` is missing in domain/catalog.rs"
+                );
                 assert_eq!(catalog::is_change(path), takes_reason, "{path}");
             }
             for below in command.get_subcommands() {

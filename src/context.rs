@@ -99,7 +99,9 @@ impl Context<'_> {
 
     /// Goes before the service in a cursor, so that one cursor orders the rows of a whole fleet.
     pub fn cursor_prefix(&self) -> String {
-        self.fleet_member().map(|profile| format!("{profile}:")).unwrap_or_default()
+        self.fleet_member()
+            .map(|profile| format!("{profile}:"))
+            .unwrap_or_default()
     }
 
     /// The time that reports are relative to.
@@ -111,7 +113,12 @@ impl Context<'_> {
     pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
         self.adopt_server_clock();
         let count = rows.len() as u64;
-        self.console.emit(kind, rows, None, &with_left_out(summary.clone(), &self.store))?;
+        self.console.emit(
+            kind,
+            rows,
+            None,
+            &with_left_out(summary.clone(), &self.store),
+        )?;
         Ok(self.status_of_list(count))
     }
 
@@ -124,30 +131,45 @@ impl Context<'_> {
 
     /// 0, or 4 when nothing matched and `--fail-if-empty` was given.
     pub fn status_of_list(&self, count: u64) -> ExitStatus {
-        if count == 0 && self.globals.output.fail_if_empty { ExitStatus::Empty } else { ExitStatus::Ok }
+        if count == 0 && self.globals.output.fail_if_empty {
+            ExitStatus::Empty
+        } else {
+            ExitStatus::Ok
+        }
     }
 
     /// All invariants of the current profile.
     ///
     /// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
     pub fn invariants(&self) -> Result<Vec<Invariant>> {
-        let configured =
-            self.settings.invariants.known("which invariants are defined")?.value.iter().cloned();
-        Ok(configured.chain(BuiltIn::ALL.into_iter().map(Invariant::from)).collect())
+        let configured = self
+            .settings
+            .invariants
+            .known("which invariants are defined")?
+            .value
+            .iter()
+            .cloned();
+        Ok(configured
+            .chain(BuiltIn::ALL.into_iter().map(Invariant::from))
+            .collect())
     }
 
     /// Identifies the operator for the audit record.
     pub fn actor(&self) -> Result<Actor> {
         let os_user = self.env.os_user().unwrap_or("unknown").to_owned();
-        let host =
-            nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok()).unwrap_or_default();
+        let host = nix::unistd::gethostname()
+            .ok()
+            .and_then(|name| name.into_string().ok())
+            .unwrap_or_default();
         let name = match &self.settings.actor {
             Some(actor)
                 if crate::domain::tools::text::contains_control(&actor.value)
                     || actor.value.trim().is_empty() =>
             {
-                return Err(Error::usage("the actor is empty or contains control characters")
-                    .hint("use a single line of plain text"));
+                return Err(
+                    Error::usage("the actor is empty or contains control characters")
+                        .hint("use a single line of plain text"),
+                );
             }
             Some(actor) => actor.value.trim().to_owned(),
             None => format!("{os_user}@{host}"),
@@ -156,10 +178,18 @@ impl Context<'_> {
             None => None,
             Some(Ok(id)) => Some(id),
             Some(Err(_)) => {
-                return Err(Error::config(format!("{PARENT_OPERATION} is not a valid operation id")));
+                return Err(Error::config(format!(
+                    "{PARENT_OPERATION} is not a valid operation id"
+                )));
             }
         };
-        Ok(Actor { name, os_user, host, within, environment: self.settings.environment_name() })
+        Ok(Actor {
+            name,
+            os_user,
+            host,
+            within,
+            environment: self.settings.environment_name(),
+        })
     }
 
     /// Warns if the result may be incomplete because of a standby, unknown schema objects or missing grants.
@@ -171,12 +201,14 @@ impl Context<'_> {
                 .warn("this server is a standby: results may lag, and instances that seem gone may be alive");
         }
         if !self.store.unknown().is_empty() {
-            self.console
-                .warn(&format!("the schema has objects that this version doesn't recognize; see {doctor}"));
+            self.console.warn(&format!(
+                "the schema has objects that this version doesn't recognize; see {doctor}"
+            ));
         }
         if !self.store.denied().is_empty() {
-            self.console
-                .warn(&format!("some checks were skipped because this role lacks grants; see {doctor}"));
+            self.console.warn(&format!(
+                "some checks were skipped because this role lacks grants; see {doctor}"
+            ));
         }
     }
 }

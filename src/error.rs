@@ -59,19 +59,40 @@ impl ExitStatus {
         (Self::Ok, "success"),
         (Self::Failed, "failed"),
         (Self::Usage, "invalid command line"),
-        (Self::Partial, "partial success: some items did not complete or ids were not found"),
+        (
+            Self::Partial,
+            "partial success: some items did not complete or ids were not found",
+        ),
         (Self::Empty, "nothing matched (only with --fail-if-empty)"),
-        (Self::Declined, "declined at the prompt, or approval is required"),
-        (Self::Conflict, "nothing changed: ids not found, or blocked by row state, a lock or --expect"),
-        (Self::Schema, "the schema doesn't support the command; a migration may be needed"),
-        (Self::Unavailable, "the server is unreachable, the login failed, or the connection was lost"),
-        (Self::Forbidden, "a privilege is missing, or the server is read-only"),
+        (
+            Self::Declined,
+            "declined at the prompt, or approval is required",
+        ),
+        (
+            Self::Conflict,
+            "nothing changed: ids not found, or blocked by row state, a lock or --expect",
+        ),
+        (
+            Self::Schema,
+            "the schema doesn't support the command; a migration may be needed",
+        ),
+        (
+            Self::Unavailable,
+            "the server is unreachable, the login failed, or the connection was lost",
+        ),
+        (
+            Self::Forbidden,
+            "a privilege is missing, or the server is read-only",
+        ),
         (Self::Timeout, "timed out"),
         (
             Self::Audit,
             "the audit record could not be written, so the change (or its current chunk) was not applied",
         ),
-        (Self::Found, "something was found (only with --fail-if-found or --fail-if-new)"),
+        (
+            Self::Found,
+            "something was found (only with --fail-if-found or --fail-if-new)",
+        ),
         (Self::Bug, "a bug in whizbang"),
         (Self::Output, "the output could not be written"),
         (Self::Config, "invalid configuration"),
@@ -93,7 +114,13 @@ pub struct Error {
 
 impl Error {
     pub fn new(status: ExitStatus, message: impl Into<String>) -> Self {
-        Self { status, message: message.into(), hints: Vec::new(), source: None, not_found: false }
+        Self {
+            status,
+            message: message.into(),
+            hints: Vec::new(),
+            source: None,
+            not_found: false,
+        }
     }
 
     /// Exit code 2: the command line is wrong.
@@ -113,7 +140,10 @@ impl Error {
 
     /// Exit code 6: the database does not have what the command is about. Another one in a fleet may.
     pub fn not_found(message: impl Into<String>) -> Self {
-        Self { not_found: true, ..Self::conflict(message) }
+        Self {
+            not_found: true,
+            ..Self::conflict(message)
+        }
     }
 
     /// Exit code 7: the schema lacks what the command needs.
@@ -136,7 +166,10 @@ impl Error {
     /// Replaces the message, keeping the exit code, cause and hints.
     #[must_use]
     pub fn with_message(self, message: impl Into<String>) -> Self {
-        Self { message: message.into(), ..self }
+        Self {
+            message: message.into(),
+            ..self
+        }
     }
 
     /// Adds the cause. For plain text, pass `anyhow::Error::msg(text)`.
@@ -183,7 +216,9 @@ impl fmt::Display for Error {
 
 impl StdError for Error {
     fn source(&self) -> Option<&(dyn StdError + 'static)> {
-        self.source.as_deref().map(|source| source as &(dyn StdError + 'static))
+        self.source
+            .as_deref()
+            .map(|source| source as &(dyn StdError + 'static))
     }
 }
 
@@ -194,7 +229,13 @@ impl From<anyhow::Error> for Error {
             Some(inner) => (inner.status, inner.hints.clone()),
             None => (ExitStatus::Failed, Vec::new()),
         };
-        Self { status, message: error.to_string(), hints, source: Some(error), not_found: false }
+        Self {
+            status,
+            message: error.to_string(),
+            hints,
+            source: Some(error),
+            not_found: false,
+        }
     }
 }
 
@@ -207,16 +248,22 @@ mod tests {
     #[test]
     fn context_adds_words_and_keeps_causes_hints_and_the_exit_code() {
         let missing = || std::io::Error::other("no such file");
-        let plain: Result<()> = Err(missing()).context("cannot read the list").map_err(Error::from);
+        let plain: Result<()> = Err(missing())
+            .context("cannot read the list")
+            .map_err(Error::from);
         let plain = plain.unwrap_err();
         assert_eq!(plain.status(), ExitStatus::Failed);
         assert_eq!(plain.with_causes(), "cannot read the list: no such file");
 
-        let inner =
-            Error::conflict("the list is locked").because(missing()).hint("wait for the other person");
+        let inner = Error::conflict("the list is locked")
+            .because(missing())
+            .hint("wait for the other person");
         let outer = Error::from(anyhow::Error::from(inner).context("cannot add a line"));
         assert_eq!(outer.status(), ExitStatus::Conflict);
-        assert_eq!(outer.with_causes(), "cannot add a line: the list is locked: no such file");
+        assert_eq!(
+            outer.with_causes(),
+            "cannot add a line: the list is locked: no such file"
+        );
         assert_eq!(outer.hints(), ["wait for the other person"]);
     }
 }

@@ -19,7 +19,14 @@ pub struct Globals {
 #[command(next_help_heading = "Output")]
 pub struct OutputFlags {
     /// Output format
-    #[arg(short = 'o', long = "output", value_enum, default_value_t, global = true, value_name = "FORMAT")]
+    #[arg(
+        short = 'o',
+        long = "output",
+        value_enum,
+        default_value_t,
+        global = true,
+        value_name = "FORMAT"
+    )]
     pub format: Format,
     /// Show these columns, in this order
     #[arg(long, value_delimiter = ',', global = true, value_name = "KEY,..")]

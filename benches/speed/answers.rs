@@ -19,34 +19,61 @@ pub fn compare(name: &str, answer: &Answer, mut program: Command, mut psql: Comm
     let told = (answer.program)(&serde_json::from_slice(&report).unwrap());
     // Use standard input: with -c, psql before version 15 prints only the last result.
     let rows = output(psql.args(["-t", "--csv", "-v", "ON_ERROR_STOP=1"]), query);
-    let mut reader = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(&*rows);
+    let mut reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .flexible(true)
+        .from_reader(&*rows);
     let rows: Vec<_> = reader.records().map(Result::unwrap).collect();
     let expected = (answer.psql)(&rows);
     assert!(!expected.is_empty(), "{name}: psql answers nothing");
-    assert_eq!(told, expected, "{name}: the program (left) and psql (right) answer differently");
+    assert_eq!(
+        told, expected,
+        "{name}: the program (left) and psql (right) answer differently"
+    );
 }
 
 fn output(command: &mut Command, input: &str) -> Vec<u8> {
-    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+    let mut child = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    child
+        .stdin
+        .take()
+        .unwrap()
+        .write_all(input.as_bytes())
+        .unwrap();
     let output = child.wait_with_output().unwrap();
     assert!(output.status.success(), "{command:?}");
     output.stdout
 }
 
-pub const DEAD_LETTERS: Answer =
-    Answer { psql: |rows| column(rows, 0), program: |report| fields(&report["data"], &["dead_letter_id"]) };
+pub const DEAD_LETTERS: Answer = Answer {
+    psql: |rows| column(rows, 0),
+    program: |report| fields(&report["data"], &["dead_letter_id"]),
+};
 
-pub const MESSAGES: Answer =
-    Answer { psql: |rows| column(rows, 0), program: |report| fields(&report["data"], &["message_id"]) };
+pub const MESSAGES: Answer = Answer {
+    psql: |rows| column(rows, 0),
+    program: |report| fields(&report["data"], &["message_id"]),
+};
 
 /// The groups of a histogram by their counts.
-pub const COUNTS: Answer =
-    Answer { psql: |rows| column(rows, 1), program: |report| fields(&report["data"], &["count"]) };
+pub const COUNTS: Answer = Answer {
+    psql: |rows| column(rows, 1),
+    program: |report| fields(&report["data"], &["count"]),
+};
 
 /// The same, with how many of each group need a person. Groups of one size may come in any order.
 pub const COUNTS_AND_NEEDS: Answer = Answer {
-    psql: |rows| sorted(rows.iter().map(|row| format!("{} {}", &row[1], &row[2])).collect()),
+    psql: |rows| {
+        sorted(
+            rows.iter()
+                .map(|row| format!("{} {}", &row[1], &row[2]))
+                .collect(),
+        )
+    },
     program: |report| sorted(fields(&report["data"], &["count", "needs_you"])),
 };
 
@@ -54,7 +81,9 @@ pub const COUNTS_AND_NEEDS: Answer = Answer {
 pub const HEADS: Answer = Answer {
     psql: |rows| {
         let heads = rows.iter().filter(|row| row.len() == 14);
-        heads.map(|row| format!("{} {}", &row[0], &row[1])).collect()
+        heads
+            .map(|row| format!("{} {}", &row[0], &row[1]))
+            .collect()
     },
     program: |report| fields(&report["data"], &["stream_id", "message_id"]),
 };
@@ -65,7 +94,10 @@ pub const MESSAGE: Answer = Answer {
     program: |report| {
         let message = &report["data"][0];
         let (id, stream) = (text(&message["message_id"]), text(&message["stream_id"]));
-        vec![format!("{id} {stream} {}", text(&message["work_rows"][0]["attempts"]))]
+        vec![format!(
+            "{id} {stream} {}",
+            text(&message["work_rows"][0]["attempts"])
+        )]
     },
 };
 
@@ -74,27 +106,42 @@ pub const HEAD: Answer = Answer {
     psql: |rows| {
         let of = |columns: usize| rows.iter().find(|row| row.len() == columns).unwrap();
         let (counts, head, dead) = (of(5), of(14), of(1));
-        vec![format!("{} {} {} {} {} {}", &head[0], &counts[0], &counts[1], &counts[2], &counts[3], &dead[0])]
+        vec![format!(
+            "{} {} {} {} {} {}",
+            &head[0], &counts[0], &counts[1], &counts[2], &counts[3], &dead[0]
+        )]
     },
     program: |report| {
         let lane = &report["data"][0];
-        let promote =
-            lane["remedies"].as_array().unwrap().iter().find(|remedy| remedy["remedy"] == "promote");
-        let counts =
-            ["message_id", "waiting", "blockers", "followers"].map(|name| text(&lane[name])).join(" ");
+        let promote = lane["remedies"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|remedy| remedy["remedy"] == "promote");
+        let counts = ["message_id", "waiting", "blockers", "followers"]
+            .map(|name| text(&lane[name]))
+            .join(" ");
         let freed = text(&promote.unwrap()["claimable"]);
-        vec![format!("{counts} {freed} {}", text(&report["summary"]["dead_letters"]))]
+        vec![format!(
+            "{counts} {freed} {}",
+            text(&report["summary"]["dead_letters"])
+        )]
     },
 };
 
 /// Parked, failed and poison rows of the outbox, failed and poison ones of the others; dead letters; worst streams.
 pub const OVERVIEW: Answer = Answer {
     psql: |rows| {
-        let [outbox, inbox, perspective, rest @ ..] = rows else { panic!("a statement gave no row") };
+        let [outbox, inbox, perspective, rest @ ..] = rows else {
+            panic!("a statement gave no row")
+        };
         let mut told = vec![format!("{} {} {}", &outbox[3], &outbox[4], &outbox[5])];
         told.extend([inbox, perspective].map(|row| format!("{} {}", &row[3], &row[4])));
-        let mut dead: Vec<u64> =
-            rest.iter().filter(|row| row.len() == 2).map(|row| row[1].parse().unwrap()).collect();
+        let mut dead: Vec<u64> = rest
+            .iter()
+            .filter(|row| row.len() == 2)
+            .map(|row| row[1].parse().unwrap())
+            .collect();
         dead.sort_unstable();
         told.push(format!("{dead:?}"));
         let worst = rest.iter().filter(|row| row.len() == 5);
@@ -107,11 +154,16 @@ pub const OVERVIEW: Answer = Answer {
         let mut told = fields(&Value::from(&tables[..1]), &["parked", "failed", "poison"]);
         told.extend(fields(&Value::from(&tables[1..]), &["failed", "poison"]));
         let counts = overview["dead_letters"].as_array().unwrap().iter();
-        let mut dead: Vec<u64> =
-            counts.map(|row| row["count"].as_u64().unwrap()).filter(|count| *count > 0).collect();
+        let mut dead: Vec<u64> = counts
+            .map(|row| row["count"].as_u64().unwrap())
+            .filter(|count| *count > 0)
+            .collect();
         dead.sort_unstable();
         told.push(format!("{dead:?}"));
-        told.extend(fields(&overview["worst_streams"], &["stream_id", "followers"]));
+        told.extend(fields(
+            &overview["worst_streams"],
+            &["stream_id", "followers"],
+        ));
         told
     },
 };
@@ -144,10 +196,18 @@ fn column(rows: &[csv::StringRecord], number: usize) -> Vec<String> {
 }
 
 fn fields(rows: &Value, names: &[&str]) -> Vec<String> {
-    let row = |row: &Value| names.iter().map(|name| text(&row[name])).collect::<Vec<_>>().join(" ");
+    let row = |row: &Value| {
+        names
+            .iter()
+            .map(|name| text(&row[name]))
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
     rows.as_array().unwrap().iter().map(row).collect()
 }
 
 fn text(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
 }

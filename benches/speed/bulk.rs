@@ -77,7 +77,10 @@ const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message
 const FIRST: &str = "\\set last 00000000-0000-0000-0000-000000000000\n";
 
 pub fn is_wanted(words: &[String]) -> bool {
-    words.is_empty() || words.iter().any(|word| "bulk replay".contains(word.as_str()))
+    words.is_empty()
+        || words
+            .iter()
+            .any(|word| "bulk replay".contains(word.as_str()))
 }
 
 /// The configured number of dead letters, or `default`.
@@ -105,7 +108,11 @@ pub fn run() {
         Ok("d") => "d",
         Ok(other) => panic!("WHIZBANG_BENCH_ERA is {other}, which is none of c, d and e"),
     };
-    let era = Era { bench: &bench, era, letters };
+    let era = Era {
+        bench: &bench,
+        era,
+        letters,
+    };
     let size = format!("SET bench.letters = {letters}");
     bench.create(era.era, &era.name("full"), "benches/sql/bulk.sql", &size);
     era.replay();
@@ -152,7 +159,11 @@ impl Era<'_> {
 
     /// How many of the dead letters are replayed.
     fn count(&self) -> String {
-        let count = if self.era == "e" { self.letters / 10 * 8 } else { self.letters };
+        let count = if self.era == "e" {
+            self.letters / 10 * 8
+        } else {
+            self.letters
+        };
         count.to_string()
     }
 
@@ -164,8 +175,16 @@ impl Era<'_> {
 
     fn line(&self, against: &str, program: Duration, other: Duration, target: f64, at_least: bool) {
         let (program, other) = (program.as_secs_f64(), other.as_secs_f64());
-        let ratio = if at_least { other / program } else { program / other };
-        let good = if at_least { ratio >= target } else { ratio <= target };
+        let ratio = if at_least {
+            other / program
+        } else {
+            program / other
+        };
+        let good = if at_least {
+            ratio >= target
+        } else {
+            ratio <= target
+        };
         let era = self.era;
         println!(
             "{era:<4} {against:<34} {program:>9.2} {other:>9.2} {ratio:>7.2} {target:>7.1} {}",
@@ -176,15 +195,24 @@ impl Era<'_> {
     fn replay(&self) {
         let (mut programs, mut undos, mut statements) = (Vec::new(), Vec::new(), Vec::new());
         let count = self.count();
-        let statement = if self.era == "e" { STATEMENT_OF_E } else { STATEMENT };
+        let statement = if self.era == "e" {
+            STATEMENT_OF_E
+        } else {
+            STATEMENT
+        };
         for _ in 0..runs(RUNS) {
             let database = self.fresh();
             let before = self.back(&database);
-            programs.push(time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap());
+            programs
+                .push(time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap());
             let back = self.back(&database);
             let mut undo = self.bench.whizbang(&self.bench.url(&database));
             undos.push(time(undo.args(["undo", "--reason", "bench", "--yes"])).unwrap());
-            assert_eq!(before, self.back(&database), "the undo (right) left something");
+            assert_eq!(
+                before,
+                self.back(&database),
+                "the undo (right) left something"
+            );
             let database = self.fresh();
             statements.push(time(&mut self.psql(&database, statement)).unwrap());
             assert_eq!(
@@ -201,17 +229,40 @@ impl Era<'_> {
         });
         let shell_looped = self.looped(&database, SHELL_LOOP, |file| {
             let mut shell = self.bench.command("sh");
-            let script = "while read -r sql; do \"$2\" -X -q -d \"$1\" -c \"$sql\" >/dev/null; done <\"$0\"";
+            let script =
+                "while read -r sql; do \"$2\" -X -q -d \"$1\" -c \"$sql\" >/dev/null; done <\"$0\"";
             let psql = self.bench.psql("");
-            shell.args(["-c", script]).arg(file).arg(self.bench.url(&database)).arg(psql.get_program());
+            shell
+                .args(["-c", script])
+                .arg(file)
+                .arg(self.bench.url(&database))
+                .arg(psql.get_program());
             shell.env("PGOPTIONS", Bench::pgoptions());
             shell
         });
         let program = median(programs);
-        self.line("its undo: share of its speed", median(undos), program, UNDO_TARGET, true);
-        self.line("a loop of psql, one a letter", program, shell_looped, LOOP_TARGET, true);
+        self.line(
+            "its undo: share of its speed",
+            median(undos),
+            program,
+            UNDO_TARGET,
+            true,
+        );
+        self.line(
+            "a loop of psql, one a letter",
+            program,
+            shell_looped,
+            LOOP_TARGET,
+            true,
+        );
         self.line("a loop in one psql", program, looped, LOOP_TARGET, true);
-        self.line("one bare statement over all", program, median(statements), STATEMENT_TARGET, false);
+        self.line(
+            "one bare statement over all",
+            program,
+            median(statements),
+            STATEMENT_TARGET,
+            false,
+        );
 
         let database = self.fresh();
         let usage = usage_of(&self.whizbang(&database, &["--yes", "--expect", &count])).unwrap();
@@ -225,7 +276,12 @@ impl Era<'_> {
     }
 
     /// Extrapolates the time to recover all letters one by one from a sample. `command` gets a file of statements.
-    fn looped(&self, database: &str, part: u32, command: impl FnOnce(&Path) -> Command) -> Duration {
+    fn looped(
+        &self,
+        database: &str,
+        part: u32,
+        command: impl FnOnce(&Path) -> Command,
+    ) -> Duration {
         let part = part.min(self.letters);
         let sql = format!(
             "SELECT 'SELECT recover_dead_letter(''' || dead_letter_id || ''');'
@@ -254,7 +310,13 @@ impl Era<'_> {
             programs.push(whole.saturating_sub(JUDGING));
             inserts.push(time(&mut self.psql(&database, KEYS)).unwrap());
         }
-        self.line("a plan: INSERT of its keys", median(programs), median(inserts), PLAN_TARGET, false);
+        self.line(
+            "a plan: INSERT of its keys",
+            median(programs),
+            median(inserts),
+            PLAN_TARGET,
+            false,
+        );
     }
 
     /// A worker claims alone, then while messages are replayed, and then alone again.
@@ -262,12 +324,17 @@ impl Era<'_> {
         let database = self.fresh();
         let (seconds, letters) = (FOR_WORKER + self.letters / SLOWEST, self.letters);
         let copies = seconds * CLAIMED / letters;
-        self.bench.query(&database, &MORE_ROWS.replace(":copies", &copies.to_string()));
+        self.bench.query(
+            &database,
+            &MORE_ROWS.replace(":copies", &copies.to_string()),
+        );
         let script = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(script.path(), format!("{FIRST}{}", ROUND.repeat(40_000))).unwrap();
         let rounds = tempfile::NamedTempFile::new().unwrap();
         let mut psql = self.bench.psql(&self.bench.url(&database));
-        psql.arg("-f").arg(script.path()).stdout(rounds.reopen().unwrap());
+        psql.arg("-f")
+            .arg(script.path())
+            .stdout(rounds.reopen().unwrap());
         let mut worker = psql.spawn().unwrap();
         std::thread::sleep(UNWRITTEN);
         let begun = now();
@@ -285,8 +352,9 @@ impl Era<'_> {
         let text = std::fs::read_to_string(rounds.path()).unwrap();
         // The last line may be cut off.
         let lines = text.lines().filter_map(|line| line.split_once(' '));
-        let rounds: Vec<(f64, f64)> =
-            lines.filter_map(|(at, rows)| at.parse().ok().zip(rows.parse().ok())).collect();
+        let rounds: Vec<(f64, f64)> = lines
+            .filter_map(|(at, rows)| at.parse().ok().zip(rows.parse().ok()))
+            .collect();
         let [before, during, after] = [(begun, replay), (replay, replayed), (replayed, end)]
             .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
@@ -315,11 +383,20 @@ struct WorkerStats {
 
 impl WorkerStats {
     fn between(rounds: &[(f64, f64)], from: f64, to: f64) -> Self {
-        let rounds: Vec<(f64, f64)> =
-            rounds.iter().copied().filter(|(at, _)| (from..to).contains(at)).collect();
+        let rounds: Vec<(f64, f64)> = rounds
+            .iter()
+            .copied()
+            .filter(|(at, _)| (from..to).contains(at))
+            .collect();
         let rows: f64 = rounds.iter().map(|(_, rows)| rows).sum();
-        let longest = rounds.windows(2).map(|pair| pair[1].0 - pair[0].0).fold(0.0, f64::max);
-        Self { rate: rows / (to - from), longest_ms: longest * 1000.0 }
+        let longest = rounds
+            .windows(2)
+            .map(|pair| pair[1].0 - pair[0].0)
+            .fold(0.0, f64::max);
+        Self {
+            rate: rows / (to - from),
+            longest_ms: longest * 1000.0,
+        }
     }
 }
 

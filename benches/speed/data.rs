@@ -32,8 +32,10 @@ impl Bench {
     /// off and nothing is synced to disk unless `durable` is set.
     pub fn start(durable: bool) -> Self {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-        let mut settings =
-            vec![("autovacuum".to_owned(), "off".to_owned()), ("max_wal_size".to_owned(), "8GB".to_owned())];
+        let mut settings = vec![
+            ("autovacuum".to_owned(), "off".to_owned()),
+            ("max_wal_size".to_owned(), "8GB".to_owned()),
+        ];
         let certificate = super::tls::certificate(folders[1].path());
         let tls = certificate.is_some();
         if let Some((certificate, key)) = certificate {
@@ -49,7 +51,12 @@ impl Bench {
             durable,
         };
         let server = Server::start(&spec).unwrap().stop_when_dropped();
-        Self { server, tls, home: tempfile::tempdir().unwrap(), _folders: folders }
+        Self {
+            server,
+            tls,
+            home: tempfile::tempdir().unwrap(),
+            _folders: folders,
+        }
     }
 
     pub fn tls(&self) -> bool {
@@ -59,14 +66,20 @@ impl Bench {
     /// A command isolated from this machine's environment.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         let mut command = Command::new(program);
-        command.env_clear().env("HOME", self.home.path()).env("PATH", "/usr/bin:/bin").env("LANG", "C.UTF-8");
+        command
+            .env_clear()
+            .env("HOME", self.home.path())
+            .env("PATH", "/usr/bin:/bin")
+            .env("LANG", "C.UTF-8");
         command
     }
 
     /// psql on a database, with nothing but the answer.
     pub fn psql(&self, url: &str) -> Command {
         let mut command = self.command(self.server.psql());
-        command.args(["-X", "-q", "-d", url]).env("PGOPTIONS", Self::pgoptions());
+        command
+            .args(["-X", "-q", "-d", url])
+            .env("PGOPTIONS", Self::pgoptions());
         command
     }
 
@@ -86,25 +99,44 @@ impl Bench {
     }
 
     pub fn tls_url(&self, database: &Database) -> String {
-        self.server.tcp_url(&database.name).unwrap().replace("sslmode=prefer", "sslmode=require")
+        self.server
+            .tcp_url(&database.name)
+            .unwrap()
+            .replace("sslmode=prefer", "sslmode=require")
     }
 
     /// A database of `era` with `rows` outbox rows.
     pub fn fill(&self, era: &'static str, rows: u64) -> Database {
         let name = format!("era_{era}_{rows}");
-        self.create(era, &name, "benches/sql/data.sql", &format!("SET bench.rows = {rows}"));
+        self.create(
+            era,
+            &name,
+            "benches/sql/data.sql",
+            &format!("SET bench.rows = {rows}"),
+        );
         let subject = self.query(&name, include_str!("../sql/subject.sql"));
         let (message, stream) = subject.split_once(' ').unwrap();
-        Database { name, era, message: message.to_owned(), stream: stream.to_owned() }
+        Database {
+            name,
+            era,
+            message: message.to_owned(),
+            stream: stream.to_owned(),
+        }
     }
 
     /// Creates a database of `era` and fills it from the script `data`, scaled by `size`.
     pub fn create(&self, era: &str, name: &str, data: &str, size: &str) {
-        self.run("postgres", &[("-c", &format!("CREATE DATABASE {name} TEMPLATE template0"))]);
+        self.run(
+            "postgres",
+            &[("-c", &format!("CREATE DATABASE {name} TEMPLATE template0"))],
+        );
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         self.run(
             name,
-            &[("-c", &format!("CREATE SCHEMA {SCHEMA}")), ("-c", "CREATE SCHEMA whizbang_operator")],
+            &[
+                ("-c", &format!("CREATE SCHEMA {SCHEMA}")),
+                ("-c", "CREATE SCHEMA whizbang_operator"),
+            ],
         );
         let shape = match era {
             "c" => Shape::C,
@@ -117,12 +149,23 @@ impl Bench {
         }
         let operator = files(&root.join("migrations/operator"));
         for file in operator {
-            self.run(name, &[("-c", "SET search_path = whizbang_operator"), ("-f", file.to_str().unwrap())]);
+            self.run(
+                name,
+                &[
+                    ("-c", "SET search_path = whizbang_operator"),
+                    ("-f", file.to_str().unwrap()),
+                ],
+            );
         }
         let data = root.join(data);
         self.run(
             name,
-            &[("-c", size), ("-f", data.to_str().unwrap()), ("-c", "VACUUM ANALYZE"), ("-c", "CHECKPOINT")],
+            &[
+                ("-c", size),
+                ("-f", data.to_str().unwrap()),
+                ("-c", "VACUUM ANALYZE"),
+                ("-c", "CHECKPOINT"),
+            ],
         );
     }
 
@@ -131,12 +174,18 @@ impl Bench {
         self.remove(to);
         self.run(
             "postgres",
-            &[("-c", &format!("CREATE DATABASE {to} TEMPLATE {from}")), ("-c", "CHECKPOINT")],
+            &[
+                ("-c", &format!("CREATE DATABASE {to} TEMPLATE {from}")),
+                ("-c", "CHECKPOINT"),
+            ],
         );
     }
 
     pub fn remove(&self, name: &str) {
-        self.run("postgres", &[("-c", &format!("DROP DATABASE IF EXISTS {name}"))]);
+        self.run(
+            "postgres",
+            &[("-c", &format!("DROP DATABASE IF EXISTS {name}"))],
+        );
     }
 
     /// URL of a database over the Unix socket.
@@ -146,8 +195,16 @@ impl Bench {
 
     /// What a statement answers, as psql prints it.
     pub fn query(&self, database: &str, sql: &str) -> String {
-        let output = self.psql(&self.server.url(database)).args(["-At", "-c", sql]).output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let output = self
+            .psql(&self.server.url(database))
+            .args(["-At", "-c", sql])
+            .output()
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
@@ -156,13 +213,19 @@ impl Bench {
         psql.args(["-v", "ON_ERROR_STOP=1", "-o", "/dev/null"]);
         psql.args(what.iter().flat_map(|(flag, value)| [flag, value]));
         let output = psql.output().unwrap();
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        assert!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
     }
 }
 
 fn files(folder: &Path) -> Vec<PathBuf> {
-    let mut files: Vec<PathBuf> =
-        std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+    let mut files: Vec<PathBuf> = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
     files.retain(|file| file.extension().is_some_and(|extension| extension == "sql"));
     files.sort();
     files

@@ -21,12 +21,24 @@ const TARGET: f64 = 2.0;
 pub fn run() {
     let bench = Bench::start(false);
     let first = bench.fill("e", ROWS);
-    let mut url = Url::parse(&bench.tls_url(&first).replace("sslmode=require", "sslmode=disable")).unwrap();
+    let mut url = Url::parse(
+        &bench
+            .tls_url(&first)
+            .replace("sslmode=require", "sslmode=disable"),
+    )
+    .unwrap();
     let server = url.port().unwrap();
-    let names: Vec<String> = (0..DATABASES).map(|number| format!("service{number}")).collect();
+    let names: Vec<String> = (0..DATABASES)
+        .map(|number| format!("service{number}"))
+        .collect();
     names.iter().for_each(|name| bench.copy(&first.name, name));
-    println!("\nA fleet of {DATABASES} against one of its databases, medians of whole processes in ms");
-    println!("{:<10} {:<16} {:>9} {:>9} {:>7}", "round trip", "command", "fleet", "one", "ratio");
+    println!(
+        "\nA fleet of {DATABASES} against one of its databases, medians of whole processes in ms"
+    );
+    println!(
+        "{:<10} {:<16} {:>9} {:>9} {:>7}",
+        "round trip", "command", "fleet", "one", "ratio"
+    );
     for delay in [0, 20].map(Duration::from_millis) {
         url.set_port(Some(relay(server, delay))).unwrap();
         let mut config = tempfile::NamedTempFile::new().unwrap();
@@ -38,13 +50,23 @@ pub fn run() {
         for line in ["overview", "dlq list", "dlq groups", "stream blocked"] {
             let command = |target: [&str; 2]| {
                 let mut command = bench.command(env!("CARGO_BIN_EXE_whizbang"));
-                command.env("WHIZBANG_CONFIG", config.path()).args(line.split(' ')).args(target);
+                command
+                    .env("WHIZBANG_CONFIG", config.path())
+                    .args(line.split(' '))
+                    .args(target);
                 command
             };
-            let (all, one) = in_turn(command(["--fleet", "all"]), command(["--profile", &names[0]])).unwrap();
+            let (all, one) = in_turn(
+                command(["--fleet", "all"]),
+                command(["--profile", &names[0]]),
+            )
+            .unwrap();
             let ratio = all.div_duration_f64(one);
             let (all, one) = (all.as_millis(), one.as_millis());
-            println!("{delay:<10?} {line:<16} {all:>9} {one:>9} {ratio:>7.2} {}", verdict(ratio <= TARGET));
+            println!(
+                "{delay:<10?} {line:<16} {all:>9} {one:>9} {ratio:>7.2} {}",
+                verdict(ratio <= TARGET)
+            );
         }
     }
 }
@@ -56,7 +78,8 @@ fn relay(server: u16, delay: Duration) -> u16 {
     thread::spawn(move || {
         for client in listener.incoming().flatten() {
             let server = TcpStream::connect(("127.0.0.1", server)).unwrap();
-            let (from_client, to_server) = (client.try_clone().unwrap(), server.try_clone().unwrap());
+            let (from_client, to_server) =
+                (client.try_clone().unwrap(), server.try_clone().unwrap());
             thread::spawn(move || pass_on(from_client, to_server, delay));
             thread::spawn(move || pass_on(server, client, Duration::ZERO));
         }

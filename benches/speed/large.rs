@@ -61,7 +61,12 @@ pub fn scans() {
 fn fill(bench: &Bench, rows: u64) -> String {
     std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
         println!("filling: {rows} outbox rows, {} dead letters", rows / 10);
-        bench.create("e", "large", "benches/sql/large.sql", &format!("SET bench.rows = {rows}"));
+        bench.create(
+            "e",
+            "large",
+            "benches/sql/large.sql",
+            &format!("SET bench.rows = {rows}"),
+        );
         bench.url("large")
     })
 }
@@ -69,7 +74,10 @@ fn fill(bench: &Bench, rows: u64) -> String {
 pub fn run() {
     let bench = Bench::start(false);
     let url = fill(&bench, 10_000_000);
-    println!("{:<36} {:>9}  {:<10}  left something out", "command", "median", "target 1 s");
+    println!(
+        "{:<36} {:>9}  {:<10}  left something out",
+        "command", "median", "target 1 s"
+    );
     for line in COMMANDS {
         let (_, left_out) = time(&bench, &url, line);
         let took = median((0..runs(9)).map(|_| time(&bench, &url, line).0).collect());
@@ -90,6 +98,12 @@ fn time(bench: &Bench, url: &str, line: &str) -> (Duration, bool) {
     let notes = String::from_utf8_lossy(&output.stderr);
     // Such a backlog is CRITICAL (2), and a report with gaps exits with 3.
     let expected: &[i32] = if line == "check" { &[2] } else { &[0, 3] };
-    assert!(expected.contains(&output.status.code().unwrap()), "{line}: {notes}");
-    (took, notes.contains("--thorough") || notes.contains("--within"))
+    assert!(
+        expected.contains(&output.status.code().unwrap()),
+        "{line}: {notes}"
+    );
+    (
+        took,
+        notes.contains("--thorough") || notes.contains("--within"),
+    )
 }

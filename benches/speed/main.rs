@@ -37,7 +37,9 @@ fn main() {
         return child::run(arguments);
     }
     // Cargo adds flags of its own.
-    let mut words: Vec<String> = arguments.filter(|argument| !argument.starts_with("--")).collect();
+    let mut words: Vec<String> = arguments
+        .filter(|argument| !argument.starts_with("--"))
+        .collect();
     let asked = words.len();
     words.retain(|word| word != "quick");
     let quick = words.len() < asked;
@@ -71,8 +73,9 @@ fn reads(words: &[String]) {
         "filling: {rows} outbox rows, {0} streams, {0} dead letters; and a tenth of all that",
         rows / 10
     );
-    let databases: Vec<(Database, Database)> =
-        ["c", "d", "e"].map(|era| (bench.fill(era, rows / 10), bench.fill(era, rows))).into();
+    let databases: Vec<(Database, Database)> = ["c", "d", "e"]
+        .map(|era| (bench.fill(era, rows / 10), bench.fill(era, rows)))
+        .into();
     println!("filled after {:.0} s", begun.elapsed().as_secs_f64());
 
     for (_, large) in &databases {
@@ -80,10 +83,22 @@ fn reads(words: &[String]) {
     }
     println!("the program and psql answer the same");
 
-    tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Transport::Socket, words);
+    tables::against_psql(
+        &bench,
+        databases.iter().map(|(_, large)| large),
+        Transport::Socket,
+        words,
+    );
     match bench.tls() {
-        true => tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Transport::Tls, words),
-        false => println!("\nover TLS: left out, because there is no openssl to make a certificate with"),
+        true => tables::against_psql(
+            &bench,
+            databases.iter().map(|(_, large)| large),
+            Transport::Tls,
+            words,
+        ),
+        false => {
+            println!("\nover TLS: left out, because there is no openssl to make a certificate with")
+        }
     }
     tables::scaling(&bench, &databases, words);
     tables::usage(&bench, databases.iter().map(|(_, large)| large), words);

@@ -28,7 +28,13 @@ struct Case {
 }
 
 const CASES: [Case; 2] = [
-    Case { name: "export", arguments: &["dlq", "export"], sql: COPY, letters: 1_000_000, target: 1.2 },
+    Case {
+        name: "export",
+        arguments: &["dlq", "export"],
+        sql: COPY,
+        letters: 1_000_000,
+        target: 1.2,
+    },
     Case {
         name: "groups",
         arguments: &["dlq", "groups"],
@@ -39,7 +45,9 @@ const CASES: [Case; 2] = [
 ];
 
 fn wanted(words: &[String]) -> impl Iterator<Item = &'static Case> {
-    CASES.iter().filter(|case| words.is_empty() || words.iter().any(|word| case.name.contains(word.as_str())))
+    CASES.iter().filter(|case| {
+        words.is_empty() || words.iter().any(|word| case.name.contains(word.as_str()))
+    })
 }
 
 pub fn is_wanted(words: &[String]) -> bool {
@@ -57,7 +65,12 @@ pub fn run(words: &[String]) {
     for case in wanted(words) {
         let letters = bulk::letters(case.letters);
         let database = format!("many_{}", case.name);
-        bench.create("d", &database, "benches/sql/bulk.sql", &format!("SET bench.letters = {letters}"));
+        bench.create(
+            "d",
+            &database,
+            "benches/sql/bulk.sql",
+            &format!("SET bench.letters = {letters}"),
+        );
         case.run(&bench, &database, letters);
         bench.remove(&database);
     }

@@ -24,7 +24,11 @@ pub fn be_quick(quick: bool) {
 
 /// Returns `usual`, or a third of it in quick mode. Odd numbers stay odd.
 pub fn runs(usual: usize) -> usize {
-    if QUICK.load(Ordering::Relaxed) { (usual / 3) | 1 } else { usual }
+    if QUICK.load(Ordering::Relaxed) {
+        (usual / 3) | 1
+    } else {
+        usual
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -59,19 +63,36 @@ macro_rules! query {
         [include_str!(concat!("../sql/", $name, ".sql")); 2]
     };
     ($name:literal by era) => {
-        [include_str!(concat!("../sql/", $name, "_c.sql")), include_str!(concat!("../sql/", $name, "_d.sql"))]
+        [
+            include_str!(concat!("../sql/", $name, "_c.sql")),
+            include_str!(concat!("../sql/", $name, "_d.sql")),
+        ]
     };
 }
 
 /// The cases whose names contain one of the words; every case where there are none.
 pub fn cases(words: &[String]) -> impl Iterator<Item = &'static Case> {
     let words = words.to_vec();
-    CASES.iter().filter(move |case| words.is_empty() || words.iter().any(|word| case.name.contains(word)))
+    CASES
+        .iter()
+        .filter(move |case| words.is_empty() || words.iter().any(|word| case.name.contains(word)))
 }
 
 const CASES: &[Case] = &[
-    case("dlq list", &["dlq", "list"], Subject::None, query!("dlq_list"), answers::DEAD_LETTERS),
-    case("poison list", &["poison", "list"], Subject::None, query!("poison_list" by era), answers::MESSAGES),
+    case(
+        "dlq list",
+        &["dlq", "list"],
+        Subject::None,
+        query!("dlq_list"),
+        answers::DEAD_LETTERS,
+    ),
+    case(
+        "poison list",
+        &["poison", "list"],
+        Subject::None,
+        query!("poison_list" by era),
+        answers::MESSAGES,
+    ),
     case(
         "message show ID",
         &["message", "show"],
@@ -107,9 +128,21 @@ const CASES: &[Case] = &[
         query!("stream_blocked" by era),
         answers::HEADS,
     ),
-    case("overview", &["overview"], Subject::None, query!("overview" by era), answers::OVERVIEW),
+    case(
+        "overview",
+        &["overview"],
+        Subject::None,
+        query!("overview" by era),
+        answers::OVERVIEW,
+    ),
     // No check may alert, because any state but OK would count as a failed run.
-    case("check", EVERY_CHECK, Subject::None, query!("check" by era), answers::CHECK),
+    case(
+        "check",
+        EVERY_CHECK,
+        Subject::None,
+        query!("check" by era),
+        answers::CHECK,
+    ),
 ];
 
 /// Every check, with thresholds that never alert.
@@ -140,7 +173,13 @@ const fn case(
     query: [&'static str; 2],
     answer: Answer,
 ) -> Case {
-    Case { name, arguments, subject, query, answer }
+    Case {
+        name,
+        arguments,
+        subject,
+        query,
+        answer,
+    }
 }
 
 impl Case {
@@ -165,7 +204,13 @@ impl Case {
     pub fn compare(&self, bench: &Bench, database: &Database) {
         let psql = bench.psql(&url(bench, database, Transport::Socket));
         let program = self.program(bench, database, Transport::Socket);
-        answers::compare(self.name, &self.answer, program, psql, &self.query(database));
+        answers::compare(
+            self.name,
+            &self.answer,
+            program,
+            psql,
+            &self.query(database),
+        );
     }
 
     fn query(&self, database: &Database) -> String {
@@ -174,7 +219,10 @@ impl Case {
         let is_there =
             |statement: &&str| database.era != "e" || !statement.contains("wh_receptor_processing");
         let query: Vec<&str> = query.split(';').filter(is_there).collect();
-        query.join(";").replace(":message", &database.message).replace(":stream", &database.stream)
+        query
+            .join(";")
+            .replace(":message", &database.message)
+            .replace(":stream", &database.stream)
     }
 }
 
@@ -202,14 +250,24 @@ pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Dur
 
 /// Times a process from start to exit, including its output.
 pub fn time(command: &mut Command) -> Result<Duration> {
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let begun = Instant::now();
-    let output = command.spawn().and_then(Child::wait_with_output).context("cannot be run")?;
+    let output = command
+        .spawn()
+        .and_then(Child::wait_with_output)
+        .context("cannot be run")?;
     let elapsed = begun.elapsed();
     if output.status.success() {
         return Ok(elapsed);
     }
-    bail!("{}: {}", output.status, String::from_utf8_lossy(&output.stderr).trim_end())
+    bail!(
+        "{}: {}",
+        output.status,
+        String::from_utf8_lossy(&output.stderr).trim_end()
+    )
 }
 
 pub fn median(mut times: Vec<Duration>) -> Duration {

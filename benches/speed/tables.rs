@@ -7,8 +7,11 @@ use super::data::{Bench, Database};
 use super::measure::{Case, SLACK, TARGET, Transport, cases, in_turn};
 
 /// Commands that must not get slower with the number of rows, and whether that holds for era C as well.
-const SCALING: [(&str, bool); 3] =
-    [("dlq list", true), ("message show ID", true), ("stream blocked ID", false)];
+const SCALING: [(&str, bool); 3] = [
+    ("dlq list", true),
+    ("message show ID", true),
+    ("stream blocked ID", false),
+];
 const SCALING_TARGET: f64 = 1.3;
 const HELP_CPU_MS: f64 = 10.0;
 const PEAK_MIB: f64 = 40.0;
@@ -19,12 +22,22 @@ pub fn against_psql<'a>(
     way: Transport,
     words: &[String],
 ) {
-    let way_name = if way == Transport::Socket { "the Unix socket" } else { "TCP with TLS" };
+    let way_name = if way == Transport::Socket {
+        "the Unix socket"
+    } else {
+        "TCP with TLS"
+    };
     println!("\nAgainst psql over {way_name}, medians of whole processes in ms");
-    println!("{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}", "era", "command", "whizbang", "psql", "ratio", "target");
+    println!(
+        "{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}",
+        "era", "command", "whizbang", "psql", "ratio", "target"
+    );
     for database in databases {
         for case in cases(words) {
-            let programs = (case.program(bench, database, way), case.psql(bench, database, way));
+            let programs = (
+                case.program(bench, database, way),
+                case.psql(bench, database, way),
+            );
             match in_turn(programs.0, programs.1) {
                 Ok((program, psql)) => {
                     let target = TARGET.max((psql + SLACK).div_duration_f64(psql));
@@ -39,7 +52,10 @@ pub fn against_psql<'a>(
 /// Shows how run time changes with ten times the rows.
 pub fn scaling(bench: &Bench, databases: &[(Database, Database)], words: &[String]) {
     println!("\nTen times the rows, medians of whole processes in ms");
-    println!("{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}", "era", "command", "large", "small", "ratio", "target");
+    println!(
+        "{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}",
+        "era", "command", "large", "small", "ratio", "target"
+    );
     for (small, large) in databases {
         let wanted = SCALING.iter().filter(|(_, in_c)| *in_c || small.era != "c");
         for case in wanted.filter_map(|(name, _)| cases(words).find(|case| case.name == *name)) {
@@ -70,10 +86,17 @@ pub fn usage<'a>(bench: &Bench, databases: impl Iterator<Item = &'a Database>, w
     println!("\nCPU time of --help (median of 15), target under {HELP_CPU_MS} ms");
     let mut help = bench.command(env!("CARGO_BIN_EXE_whizbang"));
     help.arg("--help");
-    let mut times: Vec<f64> = (0..15).filter_map(|_| usage_of(&help)).map(|usage| usage.cpu_ms).collect();
+    let mut times: Vec<f64> = (0..15)
+        .filter_map(|_| usage_of(&help))
+        .map(|usage| usage.cpu_ms)
+        .collect();
     times.sort_by(f64::total_cmp);
     let median = times[times.len() / 2];
-    println!("     {:<18} {median:>9.1} {}", "--help", verdict(median < HELP_CPU_MS));
+    println!(
+        "     {:<18} {median:>9.1} {}",
+        "--help",
+        verdict(median < HELP_CPU_MS)
+    );
 
     println!("\nPeak memory in MiB, target under {PEAK_MIB}");
     for database in databases {
@@ -87,7 +110,10 @@ fn peak(bench: &Bench, database: &Database, case: &Case) {
     match usage_of(&case.program(bench, database, Transport::Socket)) {
         Some(usage) => {
             let verdict = verdict(usage.peak_mib < PEAK_MIB);
-            println!("{:<4} {:<18} {:>9.1} {verdict}", database.era, case.name, usage.peak_mib);
+            println!(
+                "{:<4} {:<18} {:>9.1} {verdict}",
+                database.era, case.name, usage.peak_mib
+            );
         }
         None => println!("{:<4} {:<18} failed", database.era, case.name),
     }

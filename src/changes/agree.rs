@@ -24,15 +24,26 @@ pub(super) fn agree(
     yes: bool,
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
-    let Question { action, service, ready, matched } = *question;
+    let Question {
+        action,
+        service,
+        ready,
+        matched,
+    } = *question;
     if matches!(context.route, Route::OnRunner(_)) {
         // The requester has agreed, and has seen the warnings about their own connection.
         return Ok(false);
     }
     if context.settings.is_production() {
         let target = &context.settings.target;
-        context.console.warn(&format!("production: {target}, schema {service}"));
-    } else if let Some(Sourced { value: profile, origin }) = &context.settings.overridden_production_profile {
+        context
+            .console
+            .warn(&format!("production: {target}, schema {service}"));
+    } else if let Some(Sourced {
+        value: profile,
+        origin,
+    }) = &context.settings.overridden_production_profile
+    {
         let target = &context.settings.target;
         context.console.warn(&format!(
             "{origin} overrides the default profile {profile}, including its production environment \
@@ -47,17 +58,27 @@ pub(super) fn agree(
             let question = format!("{} {ready} of {matched}?", action.name());
             let yes = if context.settings.is_production() {
                 let database = context.settings.target.database.value.clone();
-                ui::type_to_confirm(&format!("{question} Type the database name ({database})"), &database)?
+                ui::type_to_confirm(
+                    &format!("{question} Type the database name ({database})"),
+                    &database,
+                )?
             } else {
                 ui::confirm(&question)?
             };
-            if yes { Ok(true) } else { Err(crate::ui::declined()) }
+            if yes {
+                Ok(true)
+            } else {
+                Err(crate::ui::declined())
+            }
         }
     }
 }
 
 /// The error for an unattended run without `--yes`.
 pub(super) fn missing(action: Action) -> Error {
-    Error::new(ExitStatus::Declined, format!("{} needs confirmation", action.name()))
-        .hint("preview the change with `--dry-run`, then confirm it with `--yes`")
+    Error::new(
+        ExitStatus::Declined,
+        format!("{} needs confirmation", action.name()),
+    )
+    .hint("preview the change with `--dry-run`, then confirm it with `--yes`")
 }

@@ -97,11 +97,21 @@ impl<V: Verb> AnyVerb for V {
     ) -> LocalBoxFuture<'a, Result<Forecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
-            let subjects = if describe { self.subjects(tx, &planned).await? } else { BTreeMap::new() };
+            let subjects = if describe {
+                self.subjects(tx, &planned).await?
+            } else {
+                BTreeMap::new()
+            };
             LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.overrides);
-            Ok(Forecast { items: planned.into_iter().map(|item| item.map_facts(drop)).collect(), subjects })
+            Ok(Forecast {
+                items: planned
+                    .into_iter()
+                    .map(|item| item.map_facts(drop))
+                    .collect(),
+                subjects,
+            })
         })
     }
 

@@ -9,24 +9,32 @@ use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 
 pub(super) const NEEDED: &str = "approval from another database role";
-pub(super) const EMERGENCY: &str =
-    "in an emergency, `--break-glass` skips the approval; this is recorded permanently in the audit log";
+pub(super) const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
 pub(super) fn missing(operation: Uuid, action: &str) -> Error {
-    Error::new(ExitStatus::Declined, format!("{action} is waiting for approval; nothing was changed"))
-        .hint(format!(
-            "ask someone with a different database role to approve it: {}",
-            command!("operation approve {operation}")
-        ))
-        .hint(format!("then apply it within a day: {}", command!("operation apply {operation}")))
-        .hint(EMERGENCY)
+    Error::new(
+        ExitStatus::Declined,
+        format!("{action} is waiting for approval; nothing was changed"),
+    )
+    .hint(format!(
+        "ask someone with a different database role to approve it: {}",
+        command!("operation approve {operation}")
+    ))
+    .hint(format!(
+        "then apply it within a day: {}",
+        command!("operation apply {operation}")
+    ))
+    .hint(EMERGENCY)
 }
 
 /// The outcome of an item whose plan waits for approval.
 pub(super) fn waiting(id: &Uuid) -> Outcome {
     let outcome = Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval");
-    Outcome { code: Some("awaiting-approval".to_owned()), ..outcome }
+    Outcome {
+        code: Some("awaiting-approval".to_owned()),
+        ..outcome
+    }
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
@@ -39,7 +47,11 @@ pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
     };
     let by = operation.decided_by.as_deref().unwrap_or("somebody");
     let why = operation.decided_why.as_deref().unwrap_or_default();
-    let over = if operation.awaits { "; this decision is no longer valid" } else { "" };
+    let over = if operation.awaits {
+        "; this decision is no longer valid"
+    } else {
+        ""
+    };
     Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
 }
 

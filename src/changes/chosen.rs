@@ -18,12 +18,19 @@ pub struct Chosen {
 
 impl Chosen {
     pub fn new(members: Members, selection: Value) -> Self {
-        Self { members, malformed: Vec::new(), selection }
+        Self {
+            members,
+            malformed: Vec::new(),
+            selection,
+        }
     }
 
     pub fn named(named: NamedIds) -> Self {
         let count = named.ids.len() + named.malformed.len();
-        Self { malformed: named.malformed, ..Self::new(Members::Ids(named.ids), json!({"ids": count})) }
+        Self {
+            malformed: named.malformed,
+            ..Self::new(Members::Ids(named.ids), json!({"ids": count}))
+        }
     }
 
     /// The given ids, unless there are more than `most`.

@@ -37,11 +37,24 @@ const FEW: u64 = 10;
 /// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
 pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
     let past = action.parse().map_or("done", Action::past);
-    let Tally { done, skipped, failed, pending } = tally;
+    let Tally {
+        done,
+        skipped,
+        failed,
+        pending,
+    } = tally;
     // The two sets of counts can disagree, because the operation may advance between the reads.
-    let handed_over = if preview { 0 } else { subtotals.handed_over.min(pending) };
+    let handed_over = if preview {
+        0
+    } else {
+        subtotals.handed_over.min(pending)
+    };
     let not_found = subtotals.not_found.min(failed);
-    let pending_is = if preview { format!("would be {past}") } else { "left to do".to_owned() };
+    let pending_is = if preview {
+        format!("would be {past}")
+    } else {
+        "left to do".to_owned()
+    };
     let counts = [
         (done, past),
         (handed_over, "handed to the service"),
@@ -50,8 +63,13 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
         (failed - not_found, "failed"),
         (not_found, "not found"),
     ];
-    let counts = counts.iter().enumerate().filter(|&(nth, (count, _))| *count > 0 || (nth == 0 && !preview));
-    let counts: String = counts.map(|(_, (count, what))| format!(", {count} {what}")).collect();
+    let counts = counts
+        .iter()
+        .enumerate()
+        .filter(|&(nth, (count, _))| *count > 0 || (nth == 0 && !preview));
+    let counts: String = counts
+        .map(|(_, (count, what))| format!(", {count} {what}"))
+        .collect();
     format!("{action}: {} matched{counts}", tally.matched() - not_found)
 }
 

@@ -19,10 +19,18 @@ pub(super) async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     claim: &Claim,
-    Terms { overrides, expected, left_out }: Terms<'_>,
+    Terms {
+        overrides,
+        expected,
+        left_out,
+    }: Terms<'_>,
     on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
-    let Claim { ordinals, ids, table } = claim;
+    let Claim {
+        ordinals,
+        ids,
+        table,
+    } = claim;
     if verb.action().changes_the_service() {
         tx.require_usable_schema().await?;
     }
@@ -35,8 +43,10 @@ pub(super) async fn change<V: Verb>(
         // that row.
         if before.is_some() && item.target != before {
             item.target = before;
-            item.objections
-                .insert(0, Objection::new("gone", "another session removed the row in the meantime"));
+            item.objections.insert(
+                0,
+                Objection::new("gone", "another session removed the row in the meantime"),
+            );
         }
     }
     // Earlier chunks have been applied, so only the items of this one can lift an objection.
@@ -45,7 +55,8 @@ pub(super) async fn change<V: Verb>(
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
         if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
-            item.objections.push(locked::objection("the row is locked by another session"));
+            item.objections
+                .push(locked::objection("the row is locked by another session"));
         }
     }
     let mut deferred = locked::hold_back_followers(&mut planned);
@@ -54,20 +65,32 @@ pub(super) async fn change<V: Verb>(
         deferred.clear();
     }
     // Deferred items belong to a later chunk, so this chunk starts at the first item that is not deferred.
-    if let Some((_, &first)) = ordinals.iter().enumerate().find(|(nth, _)| !deferred.contains(nth))
+    if let Some((_, &first)) = ordinals
+        .iter()
+        .enumerate()
+        .find(|(nth, _)| !deferred.contains(nth))
         && !deferred.is_empty()
     {
         tx.begin_chunk(first);
     }
     object_to_count(&mut planned, expected);
     verb.judge_batch(&mut planned, overrides);
-    let ready: Vec<(i32, &Planned<V::Facts>)> =
-        ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(overrides)).collect();
-    let mut changed =
-        apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned()).await?.into_iter();
+    let ready: Vec<(i32, &Planned<V::Facts>)> = ordinals
+        .iter()
+        .copied()
+        .zip(&planned)
+        .filter(|(_, item)| item.ready(overrides))
+        .collect();
+    let mut changed = apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned())
+        .await?
+        .into_iter();
     let mut outcomes = Vec::with_capacity(planned.len());
     for (nth, item) in planned.iter().enumerate() {
-        let outcome = if item.ready(overrides) { changed.next() } else { Some(refused(item, overrides)) };
+        let outcome = if item.ready(overrides) {
+            changed.next()
+        } else {
+            Some(refused(item, overrides))
+        };
         let mut outcome = outcome.ok_or_else(|| lost_an_item(verb))?;
         if deferred.contains(&nth) {
             outcome.result = ItemResult::Pending;
@@ -108,7 +131,9 @@ async fn apply_each<V: Verb>(
 
         for index in next {
             let (_, item) = ready[index];
-            let attempt = tx.attempt(async |tx| apply(tx, verb, &ready[index..=index]).await).await?;
+            let attempt = tx
+                .attempt(async |tx| apply(tx, verb, &ready[index..=index]).await)
+                .await?;
             let outcome = match attempt {
                 Ok(mut outcome) => outcome.pop().ok_or_else(|| lost_an_item(verb))?,
                 Err(why) => refused_by_server(item, &why),
@@ -123,7 +148,11 @@ async fn apply_each<V: Verb>(
     let held_back = |item: &Planned<V::Facts>| {
         let objections = precedence(item).into_iter().collect();
         refused(
-            &Planned::<()> { target: item.target.clone(), objections, ..Planned::unknown(item.named, "") },
+            &Planned::<()> {
+                target: item.target.clone(),
+                objections,
+                ..Planned::unknown(item.named, "")
+            },
             &[],
         )
     };
@@ -148,16 +177,24 @@ async fn apply<V: Verb>(
 
 /// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was open, but a yes
 /// covers only what was shown to change.
-fn object_to_left_out<F>(planned: &mut [Planned<F>], overrides: &[&'static str], left_out: &[Outcome]) {
+fn object_to_left_out<F>(
+    planned: &mut [Planned<F>],
+    overrides: &[&'static str],
+    left_out: &[Outcome],
+) {
     for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
         let named = item.named.to_string();
         // A filter can match one id in two tables.
         let is_item = |shown: &&Outcome| {
             let tables = shown.target.as_ref().zip(item.target.as_ref());
-            shown.named == named && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
+            shown.named == named
+                && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
         if let Some(shown) = left_out.iter().find(is_item) {
-            let why = format!("it was not included in the change you confirmed (preview: {})", shown.message);
+            let why = format!(
+                "it was not included in the change you confirmed (preview: {})",
+                shown.message
+            );
             item.objections.push(Objection::new("not-agreed", why));
         }
     }
@@ -171,7 +208,9 @@ pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u6
             "expectation",
             format!("{matched} of the ids matched, but --expect is {expected}"),
         );
-        planned.iter_mut().for_each(|item| item.objections.insert(0, mismatch.clone()));
+        planned
+            .iter_mut()
+            .for_each(|item| item.objections.insert(0, mismatch.clone()));
     }
 }
 
@@ -181,9 +220,17 @@ pub(super) async fn change_all(
     verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
 ) -> Result<Vec<Outcome>> {
-    let terms = Terms { overrides: &verb.overrides(), ..Terms::default() };
-    let outcomes = verb.change(tx, &Claim::named(ids), terms, OnLocked::Wait).await?;
-    match outcomes.iter().find(|outcome| outcome.result != ItemResult::Done) {
+    let terms = Terms {
+        overrides: &verb.overrides(),
+        ..Terms::default()
+    };
+    let outcomes = verb
+        .change(tx, &Claim::named(ids), terms, OnLocked::Wait)
+        .await?;
+    match outcomes
+        .iter()
+        .find(|outcome| outcome.result != ItemResult::Done)
+    {
         Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),
         None => Ok(outcomes),
     }

@@ -33,12 +33,18 @@ pub struct Locks {
 impl Locks {
     /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused as `gone`.
     pub(super) fn new<F>(rows: BTreeSet<Uuid>, found: Vec<Planned<F>>) -> Self {
-        Self { rows, targets: found.into_iter().map(|item| item.target).collect() }
+        Self {
+            rows,
+            targets: found.into_iter().map(|item| item.target).collect(),
+        }
     }
 
     /// For rows that were not read first, so that a vanished row looks like one that never existed.
     pub(super) fn without_lookup(rows: BTreeSet<Uuid>) -> Self {
-        Self { rows, targets: Vec::new() }
+        Self {
+            rows,
+            targets: Vec::new(),
+        }
     }
 }
 
@@ -51,12 +57,17 @@ pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usi
     let (mut held_back, mut streams) = (BTreeSet::new(), BTreeSet::new());
     for (place, item) in planned.iter_mut().enumerate() {
         let stream = item.target.as_ref().and_then(|target| target.stream_id);
-        let held = item.objections.iter().any(|objection| objection.code == LOCKED);
+        let held = item
+            .objections
+            .iter()
+            .any(|objection| objection.code == LOCKED);
         if !held && !stream.is_some_and(|stream| streams.contains(&stream)) {
             continue;
         }
         if !held {
-            item.objections.push(objection("an earlier row in its stream is locked by another session"));
+            item.objections.push(objection(
+                "an earlier row in its stream is locked by another session",
+            ));
         }
         held_back.insert(place);
         streams.extend(stream);

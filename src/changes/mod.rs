@@ -52,7 +52,10 @@ use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
 use crate::ui;
 
 /// One kind of change, such as replay or park.
-#[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
+#[allow(
+    async_fn_in_trait,
+    reason = "only ever called with static dispatch on one thread"
+)]
 pub trait Verb {
     /// What `plan` learns about a row and `apply` needs.
     type Facts;
@@ -111,7 +114,12 @@ pub trait Verb {
     ///
     /// As a rule it waits for the rows of a single id, and skips busy rows if there are several. Unless `on_locked` is
     /// [`OnLocked::Wait`], it may always skip them. An item is changed only if all its [`rows`](Self::rows) are locked.
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], on_locked: OnLocked) -> Result<Locks>;
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+        on_locked: OnLocked,
+    ) -> Result<Locks>;
 
     /// Changes each row if it is still in the expected state, and records it as it was before.
     ///
@@ -175,7 +183,8 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     let settings = &context.settings;
     let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
-    if reason.is_none() && flags.reason.is_none() && !flags.dry_run && context.console.interactive() {
+    if reason.is_none() && flags.reason.is_none() && !flags.dry_run && context.console.interactive()
+    {
         let typed = ui::ask("Reason", None)?;
         reason = Some(context.typed_reason.get_or_init(|| typed).clone());
     }

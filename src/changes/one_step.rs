@@ -51,14 +51,28 @@ pub struct OneStep {
 impl OneStep {
     /// Starts a change of our own schema. Fails without a reason, or if the report lacks a requested column.
     pub fn new(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
-        let step = Self::of(new_request(context, action, &reason(context, flags)?)?, flags);
+        let step = Self::of(
+            new_request(context, action, &reason(context, flags)?)?,
+            flags,
+        );
         context.console.layout().shown(Stage::of(flags).kind())?;
         Ok(step)
     }
 
     /// Starts a change that has a report of its own, and so only needs [`approve`](Self::approve).
-    pub fn with_reason(context: &Context<'_>, action: Action, why: &ActionReason, yes: bool) -> Result<Self> {
-        Ok(Self::of(new_request(context, action, why)?, &ChangeFlags { yes, ..ChangeFlags::default() }))
+    pub fn with_reason(
+        context: &Context<'_>,
+        action: Action,
+        why: &ActionReason,
+        yes: bool,
+    ) -> Result<Self> {
+        Ok(Self::of(
+            new_request(context, action, why)?,
+            &ChangeFlags {
+                yes,
+                ..ChangeFlags::default()
+            },
+        ))
     }
 
     /// Starts a change of a stored operation, and points the store at its service.
@@ -78,7 +92,11 @@ impl OneStep {
         })?;
         context.store.aim_at(&operation.service)?;
         let parameters = operation.parameters.clone();
-        let request = Request { operation_id: id, parameters, ..new_request(context, action, &why)? };
+        let request = Request {
+            operation_id: id,
+            parameters,
+            ..new_request(context, action, &why)?
+        };
         Ok(Self {
             items: Items::Stored(operation.tally()),
             ..Self::of(request, flags).service(&operation.service)
@@ -103,13 +121,19 @@ impl OneStep {
     }
 
     pub fn service(self, service: &str) -> Self {
-        Self { service: service.to_owned(), ..self }
+        Self {
+            service: service.to_owned(),
+            ..self
+        }
     }
 
     /// The predicted outcomes. Those that would be changed are pending.
     pub fn items(mut self, items: Vec<Outcome>) -> Self {
         self.request.named = items.iter().map(|item| item.named.clone()).collect();
-        Self { items: Items::Listed(items), ..self }
+        Self {
+            items: Items::Listed(items),
+            ..self
+        }
     }
 
     pub fn selection(mut self, selection: Value) -> Self {
@@ -127,17 +151,26 @@ impl OneStep {
     }
 
     pub fn needs_approver(self, needed: bool) -> Self {
-        Self { needs_approver: Some(needed), ..self }
+        Self {
+            needs_approver: Some(needed),
+            ..self
+        }
     }
 
     /// An error here ends the real run before the prompt. A dry run only reports it.
     pub fn precondition(self, precondition: Result<()>) -> Self {
-        Self { precondition, ..self }
+        Self {
+            precondition,
+            ..self
+        }
     }
 
     /// The revision of the item that the prompt describes. A runner refuses if it finds another one.
     pub fn revision(self, revision: String) -> Self {
-        Self { revision: Some(revision), ..self }
+        Self {
+            revision: Some(revision),
+            ..self
+        }
     }
 
     /// Previews the change, or calls `apply` once it is approved. `apply` also prints the result.
@@ -158,18 +191,33 @@ impl OneStep {
             }
             if self.tally().pending == 0 && !self.is_confirmed(context) {
                 // There would be no prompt, and the runner might not refuse what is refused here.
-                let refused = Settled { operation_id: Uuid::nil(), outcomes: self.listed().to_vec() };
+                let refused = Settled {
+                    operation_id: Uuid::nil(),
+                    outcomes: self.listed().to_vec(),
+                };
                 ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
                 return self.precondition.map(|()| ExitStatus::Conflict.into());
             }
-            let revision = self.revision.clone().filter(|_| !self.is_confirmed(context));
+            let revision = self
+                .revision
+                .clone()
+                .filter(|_| !self.is_confirmed(context));
             let additions = Additions {
-                continues: matches!(self.items, Items::Stored(_)).then_some(self.request.operation_id),
-                confirmed: revision.is_some().then(|| Confirmed { revision, ..Confirmed::default() }),
+                continues: matches!(self.items, Items::Stored(_))
+                    .then_some(self.request.operation_id),
+                confirmed: revision.is_some().then(|| Confirmed {
+                    revision,
+                    ..Confirmed::default()
+                }),
                 ..Additions::default()
             };
             // The runner decides whether the change needs approval.
-            let request = Self { needs_approver: None, ..self }.approve(context).await?;
+            let request = Self {
+                needs_approver: None,
+                ..self
+            }
+            .approve(context)
+            .await?;
             requests::submit(context, &request, additions).await
         })
         .await
@@ -181,11 +229,20 @@ impl OneStep {
         context: &mut Context<'_>,
         write: impl AsyncFn(&mut AuditedTx<'_>) -> Result<()>,
     ) -> Result<Conclusion> {
-        let done: Vec<Outcome> =
-            self.listed().iter().map(|item| Outcome { result: ItemResult::Done, ..item.clone() }).collect();
+        let done: Vec<Outcome> = self
+            .listed()
+            .iter()
+            .map(|item| Outcome {
+                result: ItemResult::Done,
+                ..item.clone()
+            })
+            .collect();
         let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done.clone());
         if self.flags.dry_run && !context.is_requester() {
-            context.store.mutate(&self.request, Mode::DryRun, work).await?;
+            context
+                .store
+                .mutate(&self.request, Mode::DryRun, work)
+                .await?;
         }
         self.run(context, async |context, request| {
             let settled = context.store.mutate(request, Mode::Apply, work).await?;
@@ -195,7 +252,11 @@ impl OneStep {
     }
 
     /// Prints the result of a change, item by item.
-    pub fn report(context: &mut Context<'_>, action: Action, settled: &Settled) -> Result<Conclusion> {
+    pub fn report(
+        context: &mut Context<'_>,
+        action: Action,
+        settled: &Settled,
+    ) -> Result<Conclusion> {
         context.adopt_server_clock();
         ItemReport::new(action, Stage::Result, settled).print(context)
     }
@@ -220,16 +281,25 @@ impl OneStep {
             (self.flags.allow_unknown_schema && !self.action().changes_the_service())
                 .then_some("--allow-unknown-schema"),
         ];
-        warn_of_unused(context.console, unused.into_iter().flatten(), "on this command");
+        warn_of_unused(
+            context.console,
+            unused.into_iter().flatten(),
+            "on this command",
+        );
         check_expected(self.tally().matched(), self.flags.expect)
     }
 
     fn check_revision(&self, context: &Context<'_>) -> Result<()> {
-        match context.confirmed().and_then(|confirmed| confirmed.revision.as_ref()) {
+        match context
+            .confirmed()
+            .and_then(|confirmed| confirmed.revision.as_ref())
+        {
             Some(shown) if Some(shown) != self.revision.as_ref() => {
                 let named = self.request.named.join(", ");
-                Err(Error::conflict(format!("{named} has changed since the preview; nothing was changed"))
-                    .hint("run the command again to see its current state"))
+                Err(Error::conflict(format!(
+                    "{named} has changed since the preview; nothing was changed"
+                ))
+                .hint("run the command again to see its current state"))
             }
             _ => Ok(()),
         }
@@ -248,10 +318,17 @@ impl OneStep {
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let (id, action, ready) = (self.request.operation_id, self.action(), self.tally().pending);
+        let (id, action, ready) = (
+            self.request.operation_id,
+            self.action(),
+            self.tally().pending,
+        );
         let conclusion = match &self.items {
             Items::Listed(items) => {
-                let settled = Settled { operation_id: id, outcomes: items.clone() };
+                let settled = Settled {
+                    operation_id: id,
+                    outcomes: items.clone(),
+                };
                 ItemReport::new(action, Stage::Preview, &settled).print(context)?
             }
             Items::Stored(tally) => {
@@ -260,13 +337,27 @@ impl OneStep {
             }
         };
         if let Err(refusal) = &self.precondition {
-            context.console.note(&format!("{DRY}; the real run would be refused: {}", refusal.with_causes()));
+            context.console.note(&format!(
+                "{DRY}; the real run would be refused: {}",
+                refusal.with_causes()
+            ));
             return Ok(conclusion);
         }
-        let flags =
-            if self.is_confirmed(context) { Vec::new() } else { approval(context.console, ready, true) };
-        let also = if self.waits_for_approver() { &[approver::NEEDED][..] } else { &[] };
-        Requirements { ready, ..Requirements::default() }.print(context.console, &flags, also);
+        let flags = if self.is_confirmed(context) {
+            Vec::new()
+        } else {
+            approval(context.console, ready, true)
+        };
+        let also = if self.waits_for_approver() {
+            &[approver::NEEDED][..]
+        } else {
+            &[]
+        };
+        Requirements {
+            ready,
+            ..Requirements::default()
+        }
+        .print(context.console, &flags, also);
         Ok(conclusion)
     }
 
@@ -276,23 +367,37 @@ impl OneStep {
         if self.waits_for_approver() {
             self.store_plan(context).await?;
             self.describe(context.console);
-            return Err(approver::missing(self.request.operation_id, self.action().name()));
+            return Err(approver::missing(
+                self.request.operation_id,
+                self.action().name(),
+            ));
         }
         if self.prompt != Prompt::Never {
             let (action, tally) = (self.action(), self.tally());
-            let question =
-                Question { action, service: &self.service, ready: tally.pending, matched: tally.matched() };
-            agree(context, &question, self.is_confirmed(context), |console| self.describe(console))?;
+            let question = Question {
+                action,
+                service: &self.service,
+                ready: tally.pending,
+                matched: tally.matched(),
+            };
+            agree(context, &question, self.is_confirmed(context), |console| {
+                self.describe(console)
+            })?;
         }
         if self.needs_approver == Some(true) {
             self.store_plan(context).await?;
-            context.store.break_glass(&self.request, &bulk::by(&self.request)).await?;
+            context
+                .store
+                .break_glass(&self.request, &bulk::by(&self.request))
+                .await?;
         }
         Ok(self.request)
     }
 
     fn describe(&self, console: &mut Console) {
-        self.listed().iter().for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
+        self.listed()
+            .iter()
+            .for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
     }
 
     /// An approval, or its bypass, is recorded on a stored plan.

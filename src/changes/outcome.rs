@@ -27,7 +27,11 @@ pub const HANDED_OVER: &str = "handed-over";
 pub(super) fn as_reported(settled: &Settled) -> Settled {
     let mut reported = settled.clone();
     let handed_over = |outcome: &&mut Outcome| outcome.code.as_deref() == Some(HANDED_OVER);
-    reported.outcomes.iter_mut().filter(handed_over).for_each(|outcome| outcome.result = ItemResult::Pending);
+    reported
+        .outcomes
+        .iter_mut()
+        .filter(handed_over)
+        .for_each(|outcome| outcome.result = ItemResult::Pending);
     reported
 }
 
@@ -36,7 +40,11 @@ pub fn moved<F>(item: &Planned<F>) -> Outcome {
     Outcome {
         result: ItemResult::Skipped,
         code: Some("moved".to_owned()),
-        ..done(item, "the row changed in the meantime, so it was skipped", Value::Null)
+        ..done(
+            item,
+            "the row changed in the meantime, so it was skipped",
+            Value::Null,
+        )
     }
 }
 
@@ -50,10 +58,16 @@ pub(super) fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outco
             None => objection.message.clone(),
         })
         .collect();
-    let result = if item.target.is_some() { ItemResult::Skipped } else { ItemResult::Failed };
+    let result = if item.target.is_some() {
+        ItemResult::Skipped
+    } else {
+        ItemResult::Failed
+    };
     Outcome {
         result,
-        code: objections.first().map(|objection| objection.code.to_owned()),
+        code: objections
+            .first()
+            .map(|objection| objection.code.to_owned()),
         ..done(item, reasons.join("; "), Value::Null)
     }
 }

@@ -19,22 +19,37 @@ impl LapsedObjections {
     ) -> Self {
         let mut waiting: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
-            for awaited in item.objections.iter().filter_map(|objection| objection.lapses_with) {
+            for awaited in item
+                .objections
+                .iter()
+                .filter_map(|objection| objection.lapses_with)
+            {
                 waiting.entry(awaited).or_default().push(index);
             }
         }
 
-        let mut going: Vec<Uuid> =
-            waiting.keys().copied().filter(|letter| earlier.contains(letter)).collect();
-        going.extend(planned.iter().filter(|item| item.ready(overrides)).filter_map(Planned::dead_letter_id));
+        let mut going: Vec<Uuid> = waiting
+            .keys()
+            .copied()
+            .filter(|letter| earlier.contains(letter))
+            .collect();
+        going.extend(
+            planned
+                .iter()
+                .filter(|item| item.ready(overrides))
+                .filter_map(Planned::dead_letter_id),
+        );
 
         let mut lapsed = Self::default();
         while let Some(letter) = going.pop() {
             for index in waiting.remove(&letter).unwrap_or_default() {
                 let item = &mut planned[index];
-                let removed =
-                    item.objections.extract_if(.., |objection| objection.lapses_with == Some(letter));
-                lapsed.0.extend(removed.map(|objection| (item.named, objection)));
+                let removed = item
+                    .objections
+                    .extract_if(.., |objection| objection.lapses_with == Some(letter));
+                lapsed
+                    .0
+                    .extend(removed.map(|objection| (item.named, objection)));
                 if item.ready(overrides) {
                     going.extend(item.dead_letter_id());
                 }
@@ -53,7 +68,9 @@ impl LapsedObjections {
 
     /// The objection to an item that holds again unless the dead letter which it names is changed first.
     pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
-        self.0.get(&item.named).filter(|objection| objection.stands(overrides))
+        self.0
+            .get(&item.named)
+            .filter(|objection| objection.stands(overrides))
     }
 }
 
@@ -64,8 +81,9 @@ mod tests {
 
     fn item(number: u128, waits_for: Option<u128>) -> Planned<()> {
         let id = Uuid::from_u128(number);
-        let objection =
-            |earlier| Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier));
+        let objection = |earlier| {
+            Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier))
+        };
         Planned {
             named: id,
             target: Some(Target {
@@ -89,7 +107,10 @@ mod tests {
 
     #[test]
     fn a_whole_stream_is_ready_in_any_order() {
-        assert_eq!(ready([item(3, Some(2)), item(1, None), item(2, Some(1))], &[]), [true; 3]);
+        assert_eq!(
+            ready([item(3, Some(2)), item(1, None), item(2, Some(1))], &[]),
+            [true; 3]
+        );
     }
 
     #[test]
@@ -98,18 +119,30 @@ mod tests {
 
         let mut refused = item(2, Some(1));
         refused.objections.push(Objection::new("too-long", ""));
-        assert_eq!(ready([item(1, None), refused, item(3, Some(2))], &[]), [true, false, false]);
+        assert_eq!(
+            ready([item(1, None), refused, item(3, Some(2))], &[]),
+            [true, false, false]
+        );
     }
 
     #[test]
     fn an_objection_holds_again_if_the_earlier_item_drops_out() {
-        let mut items = [item(3, Some(2)), item(2, Some(1)), item(1, None), item(5, Some(4)), item(4, None)];
+        let mut items = [
+            item(3, Some(2)),
+            item(2, Some(1)),
+            item(1, None),
+            item(5, Some(4)),
+            item(4, None),
+        ];
         let lapsed = LapsedObjections::take_from(&mut items, &[], &BTreeSet::new());
 
         items[2].objections.push(Objection::new("locked", ""));
         lapsed.reinstate(&mut items, &[]);
 
-        assert_eq!(items.map(|item| item.ready(&[])), [false, false, false, true, true]);
+        assert_eq!(
+            items.map(|item| item.ready(&[])),
+            [false, false, false, true, true]
+        );
     }
 
     #[test]

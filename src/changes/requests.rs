@@ -79,10 +79,20 @@ pub(super) async fn submit(
         confirmed: additions.confirmed,
         presentation: presentation(context),
     };
-    let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
-    let id = context.store.submit_request(&service, submission).await?.ok_or_else(no_runner)?;
+    let service = context
+        .store
+        .read(async |tx| Ok(tx.capabilities().service.clone()))
+        .await?;
+    let id = context
+        .store
+        .submit_request(&service, submission)
+        .await?
+        .ok_or_else(no_runner)?;
     let operation = additions.continues.unwrap_or(id);
-    context.store.progress().under_way(Some(Unfinished::Request(operation)));
+    context
+        .store
+        .progress()
+        .under_way(Some(Unfinished::Request(operation)));
     let reply = wait(context, id, operation, request.action.name()).await?;
     context.store.progress().under_way(None);
     print(context, reply)
@@ -90,26 +100,56 @@ pub(super) async fn submit(
 
 /// Makes the command line independent of this machine, and returns its standard input.
 fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) -> String {
-    parts.options.retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
+    parts
+        .options
+        .retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
     parts.options.push(format!("--reason={}", request.reason));
-    parts.options.extend(request.ticket.iter().map(|ticket| format!("--ticket={ticket}")));
-    let granted: Vec<&str> = additions.overrides.iter().copied().filter(|flag| !parts.has(flag)).collect();
+    parts.options.extend(
+        request
+            .ticket
+            .iter()
+            .map(|ticket| format!("--ticket={ticket}")),
+    );
+    let granted: Vec<&str> = additions
+        .overrides
+        .iter()
+        .copied()
+        .filter(|flag| !parts.has(flag))
+        .collect();
     parts.options.extend(granted.into_iter().map(str::to_owned));
     if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
     }
-    let note = (parts.path == "dlq note").then(|| parts.positionals.pop()).flatten();
-    let has_list = parts.positionals.iter().any(|word| word == "-" || word.starts_with('@'));
+    let note = (parts.path == "dlq note")
+        .then(|| parts.positionals.pop())
+        .flatten();
+    let has_list = parts
+        .positionals
+        .iter()
+        .any(|word| word == "-" || word.starts_with('@'));
     if has_list {
         // A command that takes a single id has already read it.
-        parts.positionals =
-            if additions.ids.is_empty() { request.named.clone() } else { vec!["-".to_owned()] };
+        parts.positionals = if additions.ids.is_empty() {
+            request.named.clone()
+        } else {
+            vec!["-".to_owned()]
+        };
     }
     parts.positionals.extend(note);
     // A malformed id must stay one word, and must not look like the heading of a table.
-    let line =
-        |id: &String| if parse_uuid(id).is_ok() { format!("{id}\n") } else { "malformed\n".to_owned() };
-    additions.ids.iter().filter(|_| has_list).map(line).collect()
+    let line = |id: &String| {
+        if parse_uuid(id).is_ok() {
+            format!("{id}\n")
+        } else {
+            "malformed\n".to_owned()
+        }
+    };
+    additions
+        .ids
+        .iter()
+        .filter(|_| has_list)
+        .map(line)
+        .collect()
 }
 
 fn presentation(context: &Context<'_>) -> Presentation {
@@ -131,22 +171,34 @@ fn presentation(context: &Context<'_>) -> Presentation {
 }
 
 async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str) -> Result<Reply> {
-    let progress = context.console.progress(&format!("{action} on the runner"), None);
-    let check = format!("check on it with {}", command!("operation show {operation}"));
+    let progress = context
+        .console
+        .progress(&format!("{action} on the runner"), None);
+    let check = format!(
+        "check on it with {}",
+        command!("operation show {operation}")
+    );
     let (mut runner_seen, mut submitted, mut total) = (Instant::now(), Some(Instant::now()), None);
     loop {
         tokio::time::sleep(POLL).await;
         let read = async |tx: &mut ReadTx<'_>| {
-            Ok((requests::status(tx, id).await?, requests::runners(tx).await?, totals(tx, operation).await?))
+            Ok((
+                requests::status(tx, id).await?,
+                requests::runners(tx).await?,
+                totals(tx, operation).await?,
+            ))
         };
         let (status, runners, tally) = context
             .store
             .read(read)
             .await
             .map_err(|error| error.hint(format!("the runner continues; {check}")))?;
-        let status = status.ok_or_else(|| Error::conflict("the request was deleted").hint(check.clone()))?;
+        let status =
+            status.ok_or_else(|| Error::conflict("the request was deleted").hint(check.clone()))?;
         if status.state == "waiting" && submitted.take_if(|at| at.elapsed() > PATIENCE).is_some() {
-            context.console.note(&format!("waiting for a runner to start request {id}"));
+            context
+                .console
+                .note(&format!("waiting for a runner to start request {id}"));
         }
         if let Some(tally) = tally {
             if total.replace(tally.matched()).is_none() {
@@ -158,15 +210,20 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
         match (status.outcome, status.state.as_str()) {
             (Some(reply), _) => return Ok(reply.0),
             (None, "cancelled") if tally.is_none() => {
-                return Err(Error::conflict("the request was cancelled; nothing was changed"));
+                return Err(Error::conflict(
+                    "the request was cancelled; nothing was changed",
+                ));
             }
-            (None, "cancelled") => return Err(Error::conflict("the request was cancelled").hint(check)),
+            (None, "cancelled") => {
+                return Err(Error::conflict("the request was cancelled").hint(check));
+            }
             (None, "expired") if tally.is_some() => {
                 return Err(unavailable("no runner could finish the request").hint(check));
             }
             // A runner may be claiming an overdue request right now, so only a cancellation is proof.
             (None, state)
-                if state == "expired" || status.is_overdue && context.store.cancel_request(id).await? =>
+                if state == "expired"
+                    || status.is_overdue && context.store.cancel_request(id).await? =>
             {
                 return Err(unavailable(
                     "the request expired before a runner could execute it; nothing was changed",
@@ -175,7 +232,9 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
             }
             _ if runners.alive > 0 => runner_seen = Instant::now(),
             _ if context.store.cancel_request(id).await? => return Err(no_runner()),
-            _ if status.is_abandoned => return Err(Error::conflict("the request was cancelled").hint(check)),
+            _ if status.is_abandoned => {
+                return Err(Error::conflict("the request was cancelled").hint(check));
+            }
             _ if runner_seen.elapsed() > TAKEOVER => {
                 let error = unavailable("the runner stopped during the change");
                 return Err(error
@@ -190,20 +249,40 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
 fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
     let console = &mut *context.console;
     // The runner has no terminal, so its suggestions have a placeholder for the reason.
-    let placeholder = if console.interactive() { " --reason '..'" } else { "" };
+    let placeholder = if console.interactive() {
+        " --reason '..'"
+    } else {
+        ""
+    };
     let local = |text: &String| text.replace(placeholder, "");
-    reply.warnings.iter().for_each(|warning| console.warn(&local(warning)));
+    reply
+        .warnings
+        .iter()
+        .for_each(|warning| console.warn(&local(warning)));
     let printed = console.print(&reply.output);
-    reply.notes.iter().for_each(|note| console.note(&local(note)));
-    let known =
-        ExitStatus::ALL.into_iter().map(|(status, _)| status).find(|status| *status as u8 == reply.exit_code);
+    reply
+        .notes
+        .iter()
+        .for_each(|note| console.note(&local(note)));
+    let known = ExitStatus::ALL
+        .into_iter()
+        .map(|(status, _)| status)
+        .find(|status| *status as u8 == reply.exit_code);
     let status = known.unwrap_or(ExitStatus::Failed);
     if let Some(message) = &reply.error {
-        let hints = reply.hints.iter().filter(|hint| *hint != approver::EMERGENCY);
-        return Err(hints.map(local).fold(Error::new(status, message), Error::hint));
+        let hints = reply
+            .hints
+            .iter()
+            .filter(|hint| *hint != approver::EMERGENCY);
+        return Err(hints
+            .map(local)
+            .fold(Error::new(status, message), Error::hint));
     }
     printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
-    Ok(Conclusion { made: reply.made, ..status.into() })
+    Ok(Conclusion {
+        made: reply.made,
+        ..status.into()
+    })
 }
 
 /// Reports on an operation that an earlier attempt at the request has taken as far as it can go.
@@ -216,16 +295,25 @@ pub async fn report_earlier_attempt(
     engine(context, async |context| {
         let tally = operation.tally();
         report::report_recorded(context, id, &operation.action, tally).await?;
-        operation.action().into_iter().for_each(|action| follow_up(context.console, action, id, tally));
+        operation
+            .action()
+            .into_iter()
+            .for_each(|action| follow_up(context.console, action, id, tally));
         match operation.state.as_str() {
             "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),
-            "awaiting-approval" if operation.awaits => Err(approver::missing(id, &operation.action)),
-            "awaiting-approval" => {
-                Err(Error::new(ExitStatus::Declined, "the plan is approved, but not applied yet")
-                    .hint(format!("run {}", command!("operation apply {id}"))))
+            "awaiting-approval" if operation.awaits => {
+                Err(approver::missing(id, &operation.action))
             }
+            "awaiting-approval" => Err(Error::new(
+                ExitStatus::Declined,
+                "the plan is approved, but not applied yet",
+            )
+            .hint(format!("run {}", command!("operation apply {id}")))),
             "running" if operation.plan_digest.is_none() => Err(interrupted_repair(id, operation)),
-            _ => Ok(Conclusion { made: (tally.done > 0).then_some(id), ..status(tally).into() }),
+            _ => Ok(Conclusion {
+                made: (tally.done > 0).then_some(id),
+                ..status(tally).into()
+            }),
         }
     })
     .await
@@ -240,6 +328,7 @@ pub fn interrupted_repair(id: Uuid, operation: &Operation) -> Error {
         Some(Action::Compensate) => command!("saga compensate {saga_id}"),
         _ => command!("operation show {id}"),
     };
-    Error::conflict("the runner stopped during the repair")
-        .hint(format!("run {check}; it checks the repair's progress and won't repeat any work"))
+    Error::conflict("the runner stopped during the repair").hint(format!(
+        "run {check}; it checks the repair's progress and won't repeat any work"
+    ))
 }

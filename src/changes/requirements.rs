@@ -16,13 +16,17 @@ pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -
     if console.interactive() {
         return Vec::new();
     }
-    let expect = (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
+    let expect =
+        (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
     ["--yes".to_owned()].into_iter().chain(expect).collect()
 }
 
 /// Whether the input already fixes the number of items: one operation, one file, or findings that somebody reviewed.
 pub(super) fn has_implied_count(action: Action) -> bool {
-    matches!(action, Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit)
+    matches!(
+        action,
+        Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit
+    )
 }
 
 /// Refuses a number of items that contradicts `--expect` or `--max-items`.
@@ -35,7 +39,8 @@ pub(super) fn check_count(
     count_is_optional: bool,
 ) -> Result<()> {
     let conflict = |message: String| {
-        Err(Error::new(ExitStatus::Conflict, message).hint("preview the selection with `--dry-run`"))
+        Err(Error::new(ExitStatus::Conflict, message)
+            .hint("preview the selection with `--dry-run`"))
     };
     match (expected, max_items) {
         (Some(expected), _) if expected != count => {
@@ -62,7 +67,11 @@ pub fn check_expected(count: u64, expected: Option<u64>) -> Result<()> {
 }
 
 /// Warns about flags that were given in vain. `when` completes "has no effect ..".
-pub fn warn_of_unused<'f>(console: &mut Console, flags: impl IntoIterator<Item = &'f str>, when: &str) {
+pub fn warn_of_unused<'f>(
+    console: &mut Console,
+    flags: impl IntoIterator<Item = &'f str>,
+    when: &str,
+) {
     for flag in flags {
         console.warn(&format!("{flag} has no effect {when}"));
     }
@@ -81,10 +90,15 @@ impl Requirements {
         if item.ready(overrides) {
             self.ready += 1;
         } else if item.facts.is_some() {
-            let flags: Option<BTreeSet<&str>> =
-                item.standing(overrides).map(|objection| objection.flag).collect();
+            let flags: Option<BTreeSet<&str>> = item
+                .standing(overrides)
+                .map(|objection| objection.flag)
+                .collect();
             if let Some(flags) = flags.filter(|flags| !flags.is_empty()) {
-                *self.more.entry(Vec::from_iter(flags).join(" ")).or_default() += 1;
+                *self
+                    .more
+                    .entry(Vec::from_iter(flags).join(" "))
+                    .or_default() += 1;
             }
         }
     }
@@ -106,9 +120,13 @@ impl Requirements {
             console.note(&format!("{DRY}; the real run would also change nothing"));
             return;
         }
-        let one_of_them = (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
+        let one_of_them =
+            (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
         let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
-        let needs = [flags.as_str()].into_iter().chain(one_of_them.as_deref()).chain(also.iter().copied());
+        let needs = [flags.as_str()]
+            .into_iter()
+            .chain(one_of_them.as_deref())
+            .chain(also.iter().copied());
         let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
         console.note(&match needs.as_slice() {
             [] => DRY.to_owned(),
@@ -119,10 +137,17 @@ impl Requirements {
     /// Prints which flags would allow more items.
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready > 0 { " more" } else { "" };
-        let flags: BTreeSet<&str> = self.more.keys().flat_map(|flags| flags.split(' ')).collect();
+        let flags: BTreeSet<&str> = self
+            .more
+            .keys()
+            .flat_map(|flags| flags.split(' '))
+            .collect();
         let count: u64 = self.more.values().sum();
         if count > 0 {
-            console.note(&format!("{count}{more} would be changed with {}", Vec::from_iter(flags).join(" ")));
+            console.note(&format!(
+                "{count}{more} would be changed with {}",
+                Vec::from_iter(flags).join(" ")
+            ));
         }
     }
 }

@@ -39,8 +39,15 @@ pub trait Filter: Args {
     fn recorded(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.given();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
-            let texts: Vec<String> = conditions.iter().filter_map(Value::as_str).map(str::to_owned).collect();
-            *conditions = redact_argv(&texts, &settings.redactor()).into_iter().map(Value::from).collect();
+            let texts: Vec<String> = conditions
+                .iter()
+                .filter_map(Value::as_str)
+                .map(str::to_owned)
+                .collect();
+            *conditions = redact_argv(&texts, &settings.redactor())
+                .into_iter()
+                .map(Value::from)
+                .collect();
         }
         if !self.tables().is_empty() {
             recorded.insert("table".to_owned(), self.recorded_tables());
@@ -150,13 +157,22 @@ impl<F: Filter> Selection<F> {
         verb: &V,
         change: &ChangeFlags,
     ) -> Result<Conclusion> {
-        let Self { ids, filter, all, bulk } = self;
+        let Self {
+            ids,
+            filter,
+            all,
+            bulk,
+        } = self;
         check_quotes(context, &ids)?;
         let filtered = !filter.given().is_empty();
         // `--table` alone is not a filter, because it also goes with ids, and a script may have lost those. Nor is
         // `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
-            let what = if filtered { "the filter matches everything" } else { "nothing is selected" };
+            let what = if filtered {
+                "the filter matches everything"
+            } else {
+                "nothing is selected"
+            };
             return Err(Error::usage(what).hint(
                 "specify ids or a filter such as `--type 'Orders.*'`; `--all` selects everything \
                  (within `--table`, if set)",
@@ -168,13 +184,22 @@ impl<F: Filter> Selection<F> {
             }
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
-            return changes::run(context, verb, &Chosen::new(members, selection), change, &bulk).await;
+            return changes::run(
+                context,
+                verb,
+                &Chosen::new(members, selection),
+                change,
+                &bulk,
+            )
+            .await;
         }
         if filtered || all {
-            return Err(Error::usage("ids can't be combined with a filter").hint(format!(
-                "pipe in the ids from a filtered list: {}",
-                command!("dlq list --type 'Orders.*' --limit 100 -o ids")
-            )));
+            return Err(
+                Error::usage("ids can't be combined with a filter").hint(format!(
+                    "pipe in the ids from a filtered list: {}",
+                    command!("dlq list --type 'Orders.*' --limit 100 -o ids")
+                )),
+            );
         }
         if filter.tables().len() > 1 {
             return Err(Error::usage(
@@ -204,7 +229,12 @@ impl Selection<WorkFlags> {
         change: &ChangeFlags,
     ) -> Result<Conclusion> {
         let table = self.table();
-        let Self { ids, filter, all, bulk } = self;
+        let Self {
+            ids,
+            filter,
+            all,
+            bulk,
+        } = self;
         check_quotes(context, &ids)?;
         if ids.is_empty() || all || !filter.given().is_empty() {
             return Err(Error::usage(

@@ -19,8 +19,10 @@ pub(super) async fn observe(
     let (recorded, warning) = match TableWrites::read(tx).await?.since(&before) {
         Some(tables) if tables.is_empty() => return Ok(outcomes),
         Some(tables) => {
-            let warning =
-                format!("the database also wrote to {}, which whizbang can't undo", tables.join(", "));
+            let warning = format!(
+                "the database also wrote to {}, which whizbang can't undo",
+                tables.join(", ")
+            );
             (json!(tables), warning)
         }
         None => (
@@ -28,7 +30,10 @@ pub(super) async fn observe(
             "can't tell whether other tables changed, because track_counts is off".to_owned(),
         ),
     };
-    for outcome in outcomes.iter_mut().filter(|outcome| outcome.result == ItemResult::Done) {
+    for outcome in outcomes
+        .iter_mut()
+        .filter(|outcome| outcome.result == ItemResult::Done)
+    {
         outcome.warnings.push(warning.clone());
         if let Some(after) = outcome.after.as_object_mut() {
             after.insert("side_effects".to_owned(), recorded.clone());
@@ -43,9 +48,17 @@ const UNKNOWN: &str = "unknown";
 pub fn not_undone(recorded: &Value) -> Option<String> {
     if recorded == UNKNOWN {
         return Some(
-            "the original change may have written to other tables, which are not restored".to_owned(),
+            "the original change may have written to other tables, which are not restored"
+                .to_owned(),
         );
     }
-    let tables: Vec<&str> = recorded.as_array()?.iter().filter_map(Value::as_str).collect();
-    Some(format!("the original change also wrote to {}, which is not restored", tables.join(", ")))
+    let tables: Vec<&str> = recorded
+        .as_array()?
+        .iter()
+        .filter_map(Value::as_str)
+        .collect();
+    Some(format!(
+        "the original change also wrote to {}, which is not restored",
+        tables.join(", ")
+    ))
 }

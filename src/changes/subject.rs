@@ -19,19 +19,29 @@ pub struct Subject {
 impl Subject {
     /// The error is passed separately, because most queries for dead letters do not fetch it.
     pub fn of_letter(letter: &DeadLetter, error: Option<String>) -> Self {
-        let name = letter.perspective_name.as_ref().unwrap_or(&letter.message_type);
-        Self { name: name.clone(), error }
+        let name = letter
+            .perspective_name
+            .as_ref()
+            .unwrap_or(&letter.message_type);
+        Self {
+            name: name.clone(),
+            error,
+        }
     }
 
     pub fn of_row(row: &WorkRow) -> Self {
         let name = row.perspective_name.as_ref().or(row.message_type.as_ref());
-        Self { name: name.cloned().unwrap_or_default(), error: row.error.clone() }
+        Self {
+            name: name.cloned().unwrap_or_default(),
+            error: row.error.clone(),
+        }
     }
 
     /// The type without namespace and assembly, and the first line of the error.
     pub fn describe(&self) -> String {
         let name = short_type(&self.name);
-        let error = escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
+        let error =
+            escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
         let error = truncate_width(short_error(&error), ERROR_WIDTH);
         let parts = [escape_terminal(name).into_owned(), error.into_owned()];
         let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
@@ -52,7 +62,11 @@ mod tests {
     #[test]
     fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
         let of = |name: &str, error: Option<&str>| {
-            Subject { name: name.to_owned(), error: error.map(str::to_owned) }.describe()
+            Subject {
+                name: name.to_owned(),
+                error: error.map(str::to_owned),
+            }
+            .describe()
         };
         let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
         assert_eq!(

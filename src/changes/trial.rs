@@ -38,10 +38,19 @@ impl Trial {
         let trial = Self::default();
         match attempt {
             Ok(Begun::Done(settled)) => {
-                let by_id = settled.outcomes.into_iter().map(|outcome| (outcome.named.clone(), outcome));
-                Ok(Self { outcomes: by_id.collect(), ..trial })
+                let by_id = settled
+                    .outcomes
+                    .into_iter()
+                    .map(|outcome| (outcome.named.clone(), outcome));
+                Ok(Self {
+                    outcomes: by_id.collect(),
+                    ..trial
+                })
             }
-            Ok(Begun::Left(why) | Begun::Planned(_, why)) => Ok(Self { not_tried: Some(why), ..trial }),
+            Ok(Begun::Left(why) | Begun::Planned(_, why)) => Ok(Self {
+                not_tried: Some(why),
+                ..trial
+            }),
             Ok(Begun::NeedsApprover(refusal)) => Err(refusal),
             // A plan can still be made after these errors, including a lock conflict.
             Err(error)
@@ -50,7 +59,10 @@ impl Trial {
                     ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict
                 ) =>
             {
-                Ok(Self { refusal: Some(error), ..trial })
+                Ok(Self {
+                    refusal: Some(error),
+                    ..trial
+                })
             }
             Err(error) => Err(error),
         }
@@ -71,7 +83,9 @@ impl Trial {
         }
         if let Some(error) = &self.refusal {
             let cause = error.with_causes();
-            console.note(&format!("this dry run shows only the plan, because the trial run failed: {cause}"));
+            console.note(&format!(
+                "this dry run shows only the plan, because the trial run failed: {cause}"
+            ));
             for hint in error.hints() {
                 console.note(&format!("  hint: {hint}"));
             }

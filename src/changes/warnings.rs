@@ -31,10 +31,18 @@ impl Warnings {
     /// Collects the warnings of the items that were changed.
     pub fn of(outcomes: &[Outcome]) -> Self {
         let mut warnings = Self::default();
-        for outcome in outcomes.iter().filter(|outcome| outcome.result == ItemResult::Done) {
-            let lost = outcome.after["lost"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        for outcome in outcomes
+            .iter()
+            .filter(|outcome| outcome.result == ItemResult::Done)
+        {
+            let lost = outcome.after["lost"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter_map(Value::as_str);
             let lost: Vec<&str> = lost.filter(|name| !NEW.contains(name)).collect();
-            let lost = (!lost.is_empty()).then(|| format!("it was requeued without its {}", lost.join(", ")));
+            let lost = (!lost.is_empty())
+                .then(|| format!("it was requeued without its {}", lost.join(", ")));
             warnings.add(&outcome.named, lost.iter().chain(&outcome.warnings));
         }
         warnings
@@ -42,11 +50,14 @@ impl Warnings {
 
     pub fn add<'w>(&mut self, named: impl ToString, texts: impl IntoIterator<Item = &'w String>) {
         for text in texts {
-            let kind = self.kinds.entry(masked(text)).or_insert_with(|| WarningKind {
-                count: 0,
-                named: named.to_string(),
-                example: Example::new(text),
-            });
+            let kind = self
+                .kinds
+                .entry(masked(text))
+                .or_insert_with(|| WarningKind {
+                    count: 0,
+                    named: named.to_string(),
+                    example: Example::new(text),
+                });
             kind.example.add(text);
             kind.count += 1;
         }
@@ -67,7 +78,10 @@ impl Warnings {
 
     /// The most frequent kinds of warnings, each with its count and an example.
     pub fn counted(&self) -> impl Iterator<Item = (u64, String)> {
-        self.kinds().into_iter().take(KINDS).map(|kind| (kind.count, kind.example.to_string()))
+        self.kinds()
+            .into_iter()
+            .take(KINDS)
+            .map(|kind| (kind.count, kind.example.to_string()))
     }
 
     fn kinds(&self) -> Vec<&WarningKind> {
@@ -80,18 +94,29 @@ impl Warnings {
     pub fn lines(&self) -> impl Iterator<Item = String> {
         let kinds = self.kinds();
         let more = kinds.len().saturating_sub(PRINTED);
-        let lines =
-            kinds.into_iter().take(PRINTED).map(|WarningKind { count, named, example }| match count {
+        let lines = kinds.into_iter().take(PRINTED).map(
+            |WarningKind {
+                 count,
+                 named,
+                 example,
+             }| match count {
                 1 => format!("{named}: {}", example.text),
                 _ => format!("{count} items, such as {named}: {}", example.text),
-            });
+            },
+        );
         lines.chain(
-            (more > 0).then(|| format!("other warnings not shown: {more} (use `-o json` to see them all)")),
+            (more > 0).then(|| {
+                format!("other warnings not shown: {more} (use `-o json` to see them all)")
+            }),
         )
     }
 
     pub fn value(&self) -> Value {
-        let kind = |WarningKind { count, named, example }: &WarningKind| json!({"count": count, "id": named, "message": example.text});
+        let kind = |WarningKind {
+                        count,
+                        named,
+                        example,
+                    }: &WarningKind| json!({"count": count, "id": named, "message": example.text});
         self.kinds().into_iter().map(kind).collect()
     }
 }

@@ -44,7 +44,11 @@ pub struct CheckOptions {
 impl CheckOptions {
     /// The default options, with sagas and invariants from the settings.
     pub fn of(context: &Context<'_>, min_attempts: i32) -> Self {
-        let sagas = context.settings.sagas.known("which sagas exist").map(|sagas| sagas.value.clone());
+        let sagas = context
+            .settings
+            .sagas
+            .known("which sagas exist")
+            .map(|sagas| sagas.value.clone());
         let invariants = Cached::from(context.invariants());
         let definitions = Cached::from(sagas);
         Self {
@@ -127,10 +131,18 @@ impl ServiceCache {
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
         // A part does not show that the rest hides nothing, and counting followers may scan all of it.
         let whole = !self.parts.contains(&Part::Outbox);
-        let hidden = self.states(tx).await?.iter().filter(|(_, counts)| counts.hidden > 0);
+        let hidden = self
+            .states(tx)
+            .await?
+            .iter()
+            .filter(|(_, counts)| counts.hidden > 0);
         let hidden_in = whole.then(|| hidden.map(|(table, _)| *table).collect());
         let (limit, count_followers) = (self.options.streams, self.options.followers && whole);
-        let filter = BlockedFilter { hidden_in, count_followers, ..BlockedFilter::default() };
+        let filter = BlockedFilter {
+            hidden_in,
+            count_followers,
+            ..BlockedFilter::default()
+        };
         let circumstances = self.circumstances(tx).await?;
         streams::blocked(tx, &filter, None, circumstances, limit).await
     }
@@ -139,8 +151,12 @@ impl ServiceCache {
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
         if let Cached::Empty = self.dead_letters {
             self.dead_letters = Cached::from(
-                dead_letter_totals::count(tx, self.options.new_within, self.options.dead_letters_by_hour)
-                    .await,
+                dead_letter_totals::count(
+                    tx,
+                    self.options.new_within,
+                    self.options.dead_letters_by_hour,
+                )
+                .await,
             );
         }
         self.dead_letters.get()
@@ -162,24 +178,33 @@ pub struct SagaCounts {
 
 impl SagaCounts {
     pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[Definition]) -> Result<Self> {
-        let mut counts = Self { kinds: definitions.len(), ..Self::default() };
+        let mut counts = Self {
+            kinds: definitions.len(),
+            ..Self::default()
+        };
         let now = tx.now();
         for definition in definitions {
             let name = &definition.name;
-            let (failed, listed, stuck) = (&mut counts.failed, &mut counts.listed, &mut counts.stuck);
+            let (failed, listed, stuck) =
+                (&mut counts.failed, &mut counts.listed, &mut counts.stuck);
             let read = sagas::each_in_savepoint(tx, definition, |saga| {
                 if definition.standing(&saga) == Standing::CompensationFailed {
                     *listed += usize::from(failed.insert((name.clone(), saga.saga_id.clone())));
                 }
                 let judgement = definition.judge(&saga, now);
-                *stuck += i64::from(judgement.is_some_and(|judgement| !judgement.reasons.is_empty()));
+                *stuck +=
+                    i64::from(judgement.is_some_and(|judgement| !judgement.reasons.is_empty()));
             });
             if let Err(error) = read.await? {
                 counts.unread.push(error.with_causes());
             }
             let open = repairs::of_sagas(tx, name, None).await?;
-            let failed = open.into_iter().filter(|repair| repair.state == State::CompensationFailed);
-            counts.failed.extend(failed.map(|repair| (name.clone(), repair.saga_id)));
+            let failed = open
+                .into_iter()
+                .filter(|repair| repair.state == State::CompensationFailed);
+            counts
+                .failed
+                .extend(failed.map(|repair| (name.clone(), repair.saga_id)));
         }
         Ok(counts)
     }
@@ -208,9 +233,9 @@ impl<T> Cached<T> {
         match self {
             Self::Loaded(value) => Ok(value),
             Self::Empty => Err(Error::bug("the data for a check was not loaded")),
-            Self::Failed(status, message, hints) => {
-                Err(hints.iter().fold(Error::new(*status, message), |error, hint| error.hint(hint)))
-            }
+            Self::Failed(status, message, hints) => Err(hints
+                .iter()
+                .fold(Error::new(*status, message), |error, hint| error.hint(hint))),
         }
     }
 }

@@ -15,14 +15,22 @@ pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
 
 impl ThresholdOverrides {
     /// Parses `-w` and `-c`: `LABEL=RANGE`, or a bare range if only one check runs.
-    pub fn parse(chosen: &[&'static Probe], warning: &[String], critical: &[String]) -> Result<Self> {
+    pub fn parse(
+        chosen: &[&'static Probe],
+        warning: &[String],
+        critical: &[String],
+    ) -> Result<Self> {
         let mut overrides = Self::default();
         for (flag, texts) in [("-w", warning), ("-c", critical)] {
             for text in texts {
                 let (measure, range) = read(chosen, text)
                     .map_err(|problem| Error::usage(format!("{flag} {text}: {problem}")))?;
                 let thresholds = overrides.0.entry(measure.label).or_default();
-                let place = if flag == "-w" { &mut thresholds.warning } else { &mut thresholds.critical };
+                let place = if flag == "-w" {
+                    &mut thresholds.warning
+                } else {
+                    &mut thresholds.critical
+                };
                 *place = Some(range);
             }
         }
@@ -45,8 +53,11 @@ fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Rang
         Some((label, range)) => match measures.find(|measure| measure.label == label) {
             Some(measure) => (measure, range),
             None => {
-                let known: Vec<&str> =
-                    chosen.iter().flat_map(|probe| probe.measures).map(|measure| measure.label).collect();
+                let known: Vec<&str> = chosen
+                    .iter()
+                    .flat_map(|probe| probe.measures)
+                    .map(|measure| measure.label)
+                    .collect();
                 return Err(format!(
                     "none of the selected checks measures '{label}'; available: {}",
                     known.join(", ")
@@ -92,7 +103,12 @@ impl Finding {
         reading: Result<Reading>,
     ) -> Self {
         let failed = reading.as_ref().err().map(Error::status);
-        let Reading { values, message, command, need } = reading.unwrap_or_else(|error| Reading {
+        let Reading {
+            values,
+            message,
+            command,
+            need,
+        } = reading.unwrap_or_else(|error| Reading {
             values: probe.measures.iter().map(|_| Value::Unknown).collect(),
             message: error.with_causes(),
             command: "doctor".to_owned(),
@@ -109,8 +125,16 @@ impl Finding {
                 thresholds: overrides.of(measure),
             })
             .collect();
-        let state = measured.iter().map(Measured::state).max().unwrap_or_default();
-        let state = if failed.is_some() { State::Unknown } else { state };
+        let state = measured
+            .iter()
+            .map(Measured::state)
+            .max()
+            .unwrap_or_default();
+        let state = if failed.is_some() {
+            State::Unknown
+        } else {
+            state
+        };
         let (service, name) = (service.to_owned(), probe.name);
         Self {
             profile: None,
@@ -151,9 +175,17 @@ impl Finding {
             self.need = None;
         }
         for measured in &mut self.measured {
-            measured.value = measured.value.number().map_or(Value::Unknown, Value::AtLeast);
+            measured.value = measured
+                .value
+                .number()
+                .map_or(Value::Unknown, Value::AtLeast);
         }
-        self.state = self.measured.iter().map(Measured::state).max().unwrap_or_default();
+        self.state = self
+            .measured
+            .iter()
+            .map(Measured::state)
+            .max()
+            .unwrap_or_default();
         self.message = at_least(&self.message);
         if let Some(need) = &mut self.need {
             need.text = at_least(&need.text);
@@ -177,13 +209,21 @@ impl Finding {
 
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
     pub fn counts_as(&self) -> State {
-        if self.acknowledged.is_some() { State::Ok } else { self.state }
+        if self.acknowledged.is_some() {
+            State::Ok
+        } else {
+            self.state
+        }
     }
 
     /// Applies this check's latest acknowledgement if it still holds.
     pub fn apply_acknowledgement(&mut self, latest: &[Acknowledgement], now: Instant) {
-        let own = latest.iter().find(|one| one.parameters["check"] == self.name);
-        let Some((one, known)) = own.and_then(|one| Some((one, recorded(one)?))) else { return };
+        let own = latest
+            .iter()
+            .find(|one| one.parameters["check"] == self.name);
+        let Some((one, known)) = own.and_then(|one| Some((one, recorded(one)?))) else {
+            return;
+        };
         if self.partial && self.state > State::Ok && now < known.until {
             // Only the whole count shows whether it has become worse since.
             self.leave_undecided();
@@ -218,7 +258,10 @@ fn recorded(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
 
 /// The named checks in their standard order without duplicates, or all checks if `names` is empty.
 pub fn chosen(names: &[String]) -> Vec<&'static Probe> {
-    PROBES.iter().filter(|probe| names.is_empty() || names.iter().any(|name| name == probe.name)).collect()
+    PROBES
+        .iter()
+        .filter(|probe| names.is_empty() || names.iter().any(|name| name == probe.name))
+        .collect()
 }
 
 #[cfg(test)]
@@ -226,7 +269,12 @@ mod tests {
     use super::*;
 
     fn names(names: &[&str]) -> Vec<&'static Probe> {
-        chosen(&names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>())
+        chosen(
+            &names
+                .iter()
+                .map(|name| (*name).to_owned())
+                .collect::<Vec<_>>(),
+        )
     }
 
     fn overrides(chosen: &[&'static Probe], warning: &str) -> Result<ThresholdOverrides> {
@@ -237,11 +285,15 @@ mod tests {
     fn default_ranges_parse_and_labels_are_unique() {
         let measures: Vec<&Measure> = PROBES.iter().flat_map(|probe| probe.measures).collect();
         for measure in &measures {
-            for range in [measure.warning, measure.critical].into_iter().filter(|range| !range.is_empty()) {
+            for range in [measure.warning, measure.critical]
+                .into_iter()
+                .filter(|range| !range.is_empty())
+            {
                 assert!(range.parse::<Range>().is_ok(), "{}: {range}", measure.label);
             }
         }
-        let labels: std::collections::BTreeSet<&str> = measures.iter().map(|measure| measure.label).collect();
+        let labels: std::collections::BTreeSet<&str> =
+            measures.iter().map(|measure| measure.label).collect();
         assert_eq!(labels.len(), measures.len());
         for probe in PROBES {
             assert_eq!(
@@ -256,7 +308,10 @@ mod tests {
         let one = names(&["poison"]);
         let bounds = overrides(&one, "5").unwrap().of(&one[0].measures[0]);
         assert_eq!(bounds.warning.unwrap().to_string(), "5");
-        assert_eq!(bounds.critical.unwrap().to_string(), one[0].measures[0].critical);
+        assert_eq!(
+            bounds.critical.unwrap().to_string(),
+            one[0].measures[0].critical
+        );
         assert!(overrides(&names(&[]), "5").is_err());
         assert!(overrides(&names(&["poison", "oldest"]), "oldest=5").is_ok());
         assert!(overrides(&one, "oldest=5").is_err());

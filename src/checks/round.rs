@@ -48,11 +48,14 @@ pub async fn run_checks(
             finished: false,
         };
         // No result from a standby can be trusted without knowing its lag.
-        if tx.capabilities().standby && probes.iter().all(|probe| probe.name != standby::PROBE.name) {
+        if tx.capabilities().standby && probes.iter().all(|probe| probe.name != standby::PROBE.name)
+        {
             round.remaining.push_front(&standby::PROBE);
         }
         for part in [Part::Outbox, Part::DeadLetters] {
-            if probes.iter().any(|probe| probe.part() == Some(part)) && parts::narrow(tx, part).await {
+            if probes.iter().any(|probe| probe.part() == Some(part))
+                && parts::narrow(tx, part).await
+            {
                 round.cache.parts.push(part);
             }
         }
@@ -79,7 +82,11 @@ impl Round {
     /// Sends all queries that do not depend on another's result in one round trip.
     async fn prefetch(&self, tx: &mut ReadTx<'_>) {
         let mut questions = vec![checks::ask_acknowledged(tx)];
-        questions.extend(self.remaining.iter().flat_map(|probe| (probe.prefetch)(tx, &self.cache.options)));
+        questions.extend(
+            self.remaining
+                .iter()
+                .flat_map(|probe| (probe.prefetch)(tx, &self.cache.options)),
+        );
         tx.foresee(questions).await;
     }
 
@@ -87,11 +94,18 @@ impl Round {
     async fn run_remaining(&mut self, tx: &mut ReadTx<'_>, overrides: &ThresholdOverrides) {
         while let Some(probe) = self.remaining.pop_front() {
             let reading = (probe.run)(tx, &mut self.cache).await;
-            if reading.as_ref().is_ok_and(|reading| reading.values.is_empty()) {
+            if reading
+                .as_ref()
+                .is_ok_and(|reading| reading.values.is_empty())
+            {
                 continue;
             }
             let mut finding = Finding::new(&self.service, probe, overrides, reading);
-            if finding.failed.is_none() && probe.part().is_some_and(|part| self.cache.parts.contains(&part)) {
+            if finding.failed.is_none()
+                && probe
+                    .part()
+                    .is_some_and(|part| self.cache.parts.contains(&part))
+            {
                 finding.make_lower_bound();
             }
             self.findings.push(finding);
@@ -100,10 +114,16 @@ impl Round {
             }
         }
         self.finished = true;
-        if self.findings.iter().any(|finding| finding.state != State::Ok) {
+        if self
+            .findings
+            .iter()
+            .any(|finding| finding.state != State::Ok)
+        {
             // If the acknowledgements cannot be read, nothing is silenced.
             if let Ok(known) = checks::acknowledged(tx).await {
-                self.findings.iter_mut().for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
+                self.findings
+                    .iter_mut()
+                    .for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
             }
         }
         self.withdraw_unfounded(tx);
@@ -113,8 +133,14 @@ impl Round {
     fn withdraw_unfounded(&mut self, tx: &ReadTx<'_>) {
         let seen = tx.capabilities();
         let is_lag = |finding: &Finding| finding.name == standby::PROBE.name;
-        let out_of_date = self.findings.iter().any(|finding| is_lag(finding) && finding.state != State::Ok);
-        for finding in self.findings.iter_mut().filter(|finding| !is_lag(finding) && finding.failed.is_none())
+        let out_of_date = self
+            .findings
+            .iter()
+            .any(|finding| is_lag(finding) && finding.state != State::Ok);
+        for finding in self
+            .findings
+            .iter_mut()
+            .filter(|finding| !is_lag(finding) && finding.failed.is_none())
         {
             let is_calm = finding.counts_as() == State::Ok;
             if is_calm && seen.partial_view {

@@ -23,14 +23,24 @@ pub struct Backlog {}
 impl Backlog {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let read = async |tx: &mut crate::store::ReadTx<'_>| {
-            Ok(InService::new(tx.capabilities().service.clone(), Schedule(backlog::scheduled(tx).await?)))
+            Ok(InService::new(
+                tx.capabilities().service.clone(),
+                Schedule(backlog::scheduled(tx).await?),
+            ))
         };
         let services = context.store.read_each(read).await?;
         let all: i64 = services.iter().map(|schedule| schedule.count()).sum();
-        let parked: i64 = services.iter().map(|schedule| schedule.waiting(WaitReason::Parked).count()).sum();
+        let parked: i64 = services
+            .iter()
+            .map(|schedule| schedule.waiting(WaitReason::Parked).count())
+            .sum();
         context.emit(&KIND, &services, &Summary::new())?;
         if parked > 0 {
-            let at_least = if context.store.left_out().is_empty() { "" } else { "at least " };
+            let at_least = if context.store.left_out().is_empty() {
+                ""
+            } else {
+                "at least "
+            };
             context.console.note(&format!(
                 "{at_least}{} won't run until unparked; run {} to see the blocked streams",
                 counted(parked, "parked message", "parked messages"),
@@ -93,16 +103,30 @@ impl Schedule {
     }
 
     fn tables(&self) -> [TableRow; 3] {
-        WorkTable::ALL.map(|table| TableRow { table, schedule: self.in_table(table) })
+        WorkTable::ALL.map(|table| TableRow {
+            table,
+            schedule: self.in_table(table),
+        })
     }
 
     /// One line per time bucket, up to the last one that has rows.
     fn spread(&self) -> Vec<BucketRow> {
         let timed = self.timed();
-        let Some(last) = timed.0.iter().filter_map(|row| row.bucket).max() else { return Vec::new() };
+        let Some(last) = timed.0.iter().filter_map(|row| row.bucket).max() else {
+            return Vec::new();
+        };
         let in_bucket = |bucket: usize| timed.filter(|row| row.bucket == Some(bucket));
-        let greatest = (0..=last).map(|bucket| in_bucket(bucket).count()).max().unwrap_or(0);
-        (0..=last).map(|bucket| BucketRow { bucket, schedule: in_bucket(bucket), greatest }).collect()
+        let greatest = (0..=last)
+            .map(|bucket| in_bucket(bucket).count())
+            .max()
+            .unwrap_or(0);
+        (0..=last)
+            .map(|bucket| BucketRow {
+                bucket,
+                schedule: in_bucket(bucket),
+                greatest,
+            })
+            .collect()
     }
 
     /// One line per back-off delay in use, and one for rows that the back-off rule does not explain.
@@ -110,13 +134,25 @@ impl Schedule {
         let settled = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
         let mut lines = Vec::new();
         for tries in 0..=settled {
-            let schedule = self.filter(|row| row.waits == WaitReason::BackOff && row.tries == tries);
+            let schedule =
+                self.filter(|row| row.waits == WaitReason::BackOff && row.tries == tries);
             let later = if tries == settled { " or later" } else { "" };
-            let why = format!("{} backoff after attempt {tries}{later}", exact(delay(tries)));
-            lines.push(DelayRow { why, delay: Some(delay(tries)), schedule });
+            let why = format!(
+                "{} backoff after attempt {tries}{later}",
+                exact(delay(tries))
+            );
+            lines.push(DelayRow {
+                why,
+                delay: Some(delay(tries)),
+                schedule,
+            });
         }
         let why = "scheduled by the service or an operator".to_owned();
-        lines.push(DelayRow { why, delay: None, schedule: self.waiting(WaitReason::Planned) });
+        lines.push(DelayRow {
+            why,
+            delay: None,
+            schedule: self.waiting(WaitReason::Planned),
+        });
         lines.retain(|line| line.schedule.count() > 0);
         lines
     }
@@ -124,9 +160,12 @@ impl Schedule {
 
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
-    Column::new("scheduled", "number of messages scheduled to run automatically")
-        .right()
-        .shows(|row| row.schedule.timed().count().into()),
+    Column::new(
+        "scheduled",
+        "number of messages scheduled to run automatically",
+    )
+    .right()
+    .shows(|row| row.schedule.timed().count().into()),
     Column::new("next", "when the first one is due")
         .ahead()
         .shows(|row| row.schedule.timed().earliest().into()),
@@ -140,17 +179,24 @@ const TABLES: &[Field<TableRow>] = &[
     Column::new("planned", "number scheduled by the service or an operator")
         .right()
         .shows(|row| row.schedule.waiting(WaitReason::Planned).count().into()),
-    Column::new("parked", "number of parked messages, which won't run until unparked")
-        .right()
-        .shows(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
-    Column::new("coalescing", "number of messages waiting to be grouped; no action needed")
-        .right()
-        .spare()
-        .shows(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
+    Column::new(
+        "parked",
+        "number of parked messages, which won't run until unparked",
+    )
+    .right()
+    .shows(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
+    Column::new(
+        "coalescing",
+        "number of messages waiting to be grouped; no action needed",
+    )
+    .right()
+    .spare()
+    .shows(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
 ];
 
 const SPREAD: &[Field<BucketRow>] = &[
-    Column::new("due_in", "time until the messages are due").shows(|row| ahead_name(row.bucket).into()),
+    Column::new("due_in", "time until the messages are due")
+        .shows(|row| ahead_name(row.bucket).into()),
     Column::new("count", "number of messages due in this period")
         .right()
         .shows(|row| row.schedule.count().into()),
@@ -169,17 +215,26 @@ const SPREAD: &[Field<BucketRow>] = &[
 ];
 
 const DELAYS: &[Field<DelayRow>] = &[
-    Column::new("why", "backoff after a failed attempt, or scheduled by the service or an operator")
-        .shows(|row| row.why.clone().into()),
+    Column::new(
+        "why",
+        "backoff after a failed attempt, or scheduled by the service or an operator",
+    )
+    .shows(|row| row.why.clone().into()),
     Column::new(
         "delay",
         "backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail",
     )
     .spare()
     .shows(|row| row.delay.into()),
-    Column::new("count", "number of messages").right().shows(|row| row.schedule.count().into()),
-    Column::new("next", "when the first one is due").ahead().shows(|row| row.schedule.earliest().into()),
-    Column::new("latest", "when the last one is due").ahead().shows(|row| row.schedule.latest().into()),
+    Column::new("count", "number of messages")
+        .right()
+        .shows(|row| row.schedule.count().into()),
+    Column::new("next", "when the first one is due")
+        .ahead()
+        .shows(|row| row.schedule.earliest().into()),
+    Column::new("latest", "when the last one is due")
+        .ahead()
+        .shows(|row| row.schedule.latest().into()),
 ];
 
 pub static KIND: Kind<InService<Schedule>> = Kind {
@@ -188,18 +243,27 @@ pub static KIND: Kind<InService<Schedule>> = Kind {
     doc: "One service's messages that are scheduled for later",
     columns: &[
         InService::SERVICE,
-        Column::new("scheduled", "number of messages scheduled to run automatically")
-            .shows(|schedule| schedule.timed().count().into()),
+        Column::new(
+            "scheduled",
+            "number of messages scheduled to run automatically",
+        )
+        .shows(|schedule| schedule.timed().count().into()),
         Column::new("next", "when the first one is due")
             .ahead()
             .shows(|schedule| schedule.timed().earliest().into()),
         Column::new("latest", "when the last one is due")
             .ahead()
             .shows(|schedule| schedule.timed().latest().into()),
-        Column::new("parked", "number of parked messages, which won't run until unparked")
-            .shows(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
-        Column::new("coalescing", "number of messages waiting to be grouped; no action needed")
-            .shows(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
+        Column::new(
+            "parked",
+            "number of parked messages, which won't run until unparked",
+        )
+        .shows(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
+        Column::new(
+            "coalescing",
+            "number of messages waiting to be grouped; no action needed",
+        )
+        .shows(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
         Column::nested("tables", "breakdown by work table", &TABLES)
             .shows(|schedule| Rows::of(TABLES, schedule.tables()).into()),
         Column::nested("spread", "breakdown by due time", &SPREAD)

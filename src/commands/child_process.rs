@@ -27,24 +27,55 @@ pub fn environment<'v>(
         // A profile given by flag must not conflict with an inherited URL, and vice versa.
         (
             "WHIZBANG_DATABASE_URL",
-            flags.database_url.clone().or(flags.profile.as_ref().map(|_| String::new())),
+            flags
+                .database_url
+                .clone()
+                .or(flags.profile.as_ref().map(|_| String::new())),
         ),
-        ("WHIZBANG_PROFILE", flags.profile.clone().or(flags.database_url.as_ref().map(|_| String::new()))),
+        (
+            "WHIZBANG_PROFILE",
+            flags
+                .profile
+                .clone()
+                .or(flags.database_url.as_ref().map(|_| String::new())),
+        ),
         ("WHIZBANG_SCHEMA", flags.schemas.first().cloned()),
-        ("WHIZBANG_PARTIAL_VIEW", flags.partial_view.then(|| "1".to_owned())),
-        ("WHIZBANG_STATEMENT_TIMEOUT", flags.statement_timeout.map(duration::argument)),
-        ("WHIZBANG_LOCK_TIMEOUT", flags.lock_timeout.map(duration::argument)),
-        ("WHIZBANG_CONNECT_TIMEOUT", flags.connect_timeout.map(duration::argument)),
+        (
+            "WHIZBANG_PARTIAL_VIEW",
+            flags.partial_view.then(|| "1".to_owned()),
+        ),
+        (
+            "WHIZBANG_STATEMENT_TIMEOUT",
+            flags.statement_timeout.map(duration::argument),
+        ),
+        (
+            "WHIZBANG_LOCK_TIMEOUT",
+            flags.lock_timeout.map(duration::argument),
+        ),
+        (
+            "WHIZBANG_CONNECT_TIMEOUT",
+            flags.connect_timeout.map(duration::argument),
+        ),
         // The parent's timeout covers its whole run, not each child.
         ("WHIZBANG_TIMEOUT", Some(String::new())),
         ("WHIZBANG_ACTOR", flags.actor.clone()),
         // The parent's locks and data are valid only on its own server.
         (PARENT_SERVER, Some(context.store.target().place())),
     ];
-    let set = inherited.into_iter().chain(more).filter_map(|(name, value)| Some((name, value?)));
-    let env = set.fold(context.env.clone(), |env, (name, value)| env.with(name, value));
-    let variables = env.variables().iter().filter(|(_, value)| !value.is_empty());
-    variables.map(|(name, value)| (name.clone(), value.clone())).collect()
+    let set = inherited
+        .into_iter()
+        .chain(more)
+        .filter_map(|(name, value)| Some((name, value?)));
+    let env = set.fold(context.env.clone(), |env, (name, value)| {
+        env.with(name, value)
+    });
+    let variables = env
+        .variables()
+        .iter()
+        .filter(|(_, value)| !value.is_empty());
+    variables
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
 }
 
 /// Stops the child when dropped, which happens when this process is interrupted or times out.
@@ -52,7 +83,9 @@ pub struct ChildGuard(pub Child);
 
 impl Drop for ChildGuard {
     fn drop(&mut self) {
-        let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else { return };
+        let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else {
+            return;
+        };
         if !matches!(self.0.try_wait(), Ok(None)) {
             return;
         }

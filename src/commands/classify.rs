@@ -37,7 +37,11 @@ const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 #[derive(Args, Clone, Debug)]
 pub struct Classify {
     /// IDs of messages, dead letters, events or operations; `-` reads them from standard input, one per line
-    #[arg(value_name = "ID", required_unless_present = "stdin", conflicts_with = "stdin")]
+    #[arg(
+        value_name = "ID",
+        required_unless_present = "stdin",
+        conflicts_with = "stdin"
+    )]
     ids: Vec<String>,
     /// Classify error text from standard input, without connecting to a database
     #[arg(long)]
@@ -48,7 +52,12 @@ pub struct Classify {
     #[arg(long, value_name = "TIME", help_heading = "Additional context")]
     deadline: Option<String>,
     /// Circuit breaker state of the downstream service
-    #[arg(long, value_enum, value_name = "STATE", help_heading = "Additional context")]
+    #[arg(
+        long,
+        value_enum,
+        value_name = "STATE",
+        help_heading = "Additional context"
+    )]
     breaker: Option<BreakerState>,
     /// When the circuit breaker's open period ends
     #[arg(long, value_name = "TIME", help_heading = "Additional context")]
@@ -93,10 +102,14 @@ impl Place {
     /// Suggests the command that shows what happens to the message next.
     fn next(&self) -> Vec<Step> {
         let (service, step) = match self {
-            Self::Row(service, _, id) => {
-                (service, ("see why it is blocked", command!("stream blocked {id}")))
-            }
-            Self::Letter(service, id) => (service, ("see what a replay would do", command!("dlq show {id}"))),
+            Self::Row(service, _, id) => (
+                service,
+                ("see why it is blocked", command!("stream blocked {id}")),
+            ),
+            Self::Letter(service, id) => (
+                service,
+                ("see what a replay would do", command!("dlq show {id}")),
+            ),
         };
         vec![(step.0, step.1.of(service.as_str()))]
     }
@@ -111,19 +124,32 @@ enum Place {
 
 impl Classify {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if self.breaker_until.is_some() && self.breaker.is_some_and(|state| state != BreakerState::Open) {
-            return Err(Error::usage("--breaker-until only applies to an open circuit breaker"));
+        if self.breaker_until.is_some()
+            && self
+                .breaker
+                .is_some_and(|state| state != BreakerState::Open)
+        {
+            return Err(Error::usage(
+                "--breaker-until only applies to an open circuit breaker",
+            ));
         }
         context.settings.judge.known("how to classify errors")?;
         // Reject a malformed time before any work is done. Only the syntax matters here, so any clock will do.
         self.times(Instant::from_unix_micros(0))?;
-        if self.stdin { self.of_stdin(context) } else { self.of_ids(context).await }
+        if self.stdin {
+            self.of_stdin(context)
+        } else {
+            self.of_ids(context).await
+        }
     }
 
     fn times(&self, now: Instant) -> Result<(Option<Instant>, Option<Breaker>)> {
         let time = |flag: &str, text: &Option<String>| {
             let parse = |text: &String| parse_time(text, now);
-            text.as_ref().map(parse).transpose().map_err(|problem| Error::usage(format!("{flag}: {problem}")))
+            text.as_ref()
+                .map(parse)
+                .transpose()
+                .map_err(|problem| Error::usage(format!("{flag}: {problem}")))
         };
         let until = time("--breaker-until", &self.breaker_until)?;
         let breaker = match self.breaker {
@@ -137,11 +163,19 @@ impl Classify {
 
     fn of_stdin(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut bytes = Vec::new();
-        context.console.stdin().take(MAX_INPUT_BYTES).read_to_end(&mut bytes).map_err(|error| {
-            Error::new(ExitStatus::Failed, "could not read standard input").because(error)
-        })?;
+        context
+            .console
+            .stdin()
+            .take(MAX_INPUT_BYTES)
+            .read_to_end(&mut bytes)
+            .map_err(|error| {
+                Error::new(ExitStatus::Failed, "could not read standard input").because(error)
+            })?;
         let text = String::from_utf8_lossy(&bytes);
-        let end = text.char_indices().nth(MAX_JUDGED_CHARS).map_or(text.len(), |(end, _)| end);
+        let end = text
+            .char_indices()
+            .nth(MAX_JUDGED_CHARS)
+            .map_or(text.len(), |(end, _)| end);
         let (deadline, breaker) = self.times(context.now())?;
         let case = Case {
             message_type: self.facts.message_type.as_deref(),
@@ -159,16 +193,24 @@ impl Classify {
                 .hint("pipe in the error text, or pass --failure-reason"));
         }
         if end < text.len() {
-            context.console.note("classification only uses the first 4,000 characters of an error");
+            context
+                .console
+                .note("classification only uses the first 4,000 characters of an error");
         }
         let row = Classification::of(context.settings.judge.shown(), &case);
         context.emit(&KIND, &[row], &Summary::new())
     }
 
     async fn of_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let named = IdArgs { ids: self.ids.clone() }.read(context.console)?;
-        let mut unknown: Vec<String> =
-            named.malformed.iter().map(|word| format!("'{word}' is not a valid ID")).collect();
+        let named = IdArgs {
+            ids: self.ids.clone(),
+        }
+        .read(context.console)?;
+        let mut unknown: Vec<String> = named
+            .malformed
+            .iter()
+            .map(|word| format!("'{word}' is not a valid ID"))
+            .collect();
         let (mut rows, mut seen, mut any_known) = (Vec::new(), BTreeSet::new(), false);
         let mut steps: Vec<Step> = Vec::new();
         for id in named.ids {
@@ -188,17 +230,27 @@ impl Classify {
             };
             any_known = true;
             if found.is_empty() {
-                context.console.note(&format!("nothing to classify: {id} has no work row or dead letter"));
+                context.console.note(&format!(
+                    "nothing to classify: {id} has no work row or dead letter"
+                ));
             }
             if steps.is_empty() {
-                steps = found.first().map(|row| row.place.next()).unwrap_or_default();
+                steps = found
+                    .first()
+                    .map(|row| row.place.next())
+                    .unwrap_or_default();
             }
             rows.extend(
-                found.into_iter().filter(|row| seen.insert(row.place.clone())).map(|row| row.classification),
+                found
+                    .into_iter()
+                    .filter(|row| seen.insert(row.place.clone()))
+                    .map(|row| row.classification),
             );
         }
         let status = context.emit(&KIND, &rows, &Summary::new())?;
-        unknown.iter().for_each(|warning| context.console.warn(warning));
+        unknown
+            .iter()
+            .for_each(|warning| context.console.warn(warning));
         next_steps::print(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
@@ -221,8 +273,12 @@ impl Classify {
                         Some(letter) => (&[], vec![letter]),
                         None => (&trace.work, letters.collect()),
                     };
-                let arrivals = trace.deduplication.and_then(|known| known.observation_count);
-                self.judged(tx, &judge, work, &dead, arrivals).await.map(Some)
+                let arrivals = trace
+                    .deduplication
+                    .and_then(|known| known.observation_count);
+                self.judged(tx, &judge, work, &dead, arrivals)
+                    .await
+                    .map(Some)
             })
             .await?;
         context.adopt_server_clock();
@@ -239,13 +295,21 @@ impl Classify {
         arrivals: Option<i32>,
     ) -> Result<Vec<Explained>> {
         let (deadline, breaker) = self.times(tx.now())?;
-        let (service, home) =
-            (tx.capabilities().service.clone(), tx.capabilities().dead_letter_home().to_owned());
+        let (service, home) = (
+            tx.capabilities().service.clone(),
+            tx.capabilities().dead_letter_home().to_owned(),
+        );
         let rows = work.iter().map(|row| {
-            (Place::Row(service.clone(), row.table.name(), row.message_id), Subject::of_row(row, tx))
+            (
+                Place::Row(service.clone(), row.table.name(), row.message_id),
+                Subject::of_row(row, tx),
+            )
         });
         let letters = dead.iter().map(|letter| {
-            (Place::Letter(home.clone(), letter.dead_letter_id), Subject::of_letter(letter, tx))
+            (
+                Place::Letter(home.clone(), letter.dead_letter_id),
+                Subject::of_letter(letter, tx),
+            )
         });
         let (places, mut subjects): (Vec<Place>, Vec<Subject<'_>>) = rows.chain(letters).unzip();
         note_guarantees(tx, judge, &mut subjects).await?;
@@ -253,8 +317,18 @@ impl Classify {
         let deaths = deaths(tx, &messages).await?;
         let explain = |(place, mut subject): (Place, Subject<'_>)| {
             let own = subject.dead_letter_id;
-            let before = deaths.before(subject.table, subject.message_id, own, subject.case.signature);
-            subject.case = Case { before, deadline, breaker, ..subject.case };
+            let before = deaths.before(
+                subject.table,
+                subject.message_id,
+                own,
+                subject.case.signature,
+            );
+            subject.case = Case {
+                before,
+                deadline,
+                breaker,
+                ..subject.case
+            };
             let home = match &place {
                 Place::Row(service, ..) | Place::Letter(service, _) => service.clone(),
             };
@@ -266,7 +340,10 @@ impl Classify {
                 arrivals,
                 ..Classification::of(judge, &subject.case)
             };
-            Explained { place, classification }
+            Explained {
+                place,
+                classification,
+            }
         };
         Ok(places.into_iter().zip(subjects).map(explain).collect())
     }
@@ -309,7 +386,11 @@ impl Classification {
             message_type: case.message_type.map(str::to_owned),
             reason: case.reason,
             status: case.status,
-            exceptions: case.exceptions.iter().map(|kind| (*kind).to_owned()).collect(),
+            exceptions: case
+                .exceptions
+                .iter()
+                .map(|kind| (*kind).to_owned())
+                .collect(),
             signature: case.signature.map(|signature| signature.to_string()),
             error: case.error.map(first_line).map(str::to_owned),
             attempts: case.attempts,

@@ -59,14 +59,16 @@ impl Connect {
             .hint("use `--name` to name the new profile"));
         }
         if !self.yes && !console.interactive() {
-            return Err(
-                Error::usage("`connect` needs a terminal for its prompts").hint("pass `--name NAME --yes`")
-            );
+            return Err(Error::usage("`connect` needs a terminal for its prompts")
+                .hint("pass `--name NAME --yes`"));
         }
         console.layout().shown(&KIND)?;
         let connection = self.choose_connection(console, env)?;
         let mut profile = NewProfile {
-            name: self.name.clone().unwrap_or_else(|| connection.profile_name()),
+            name: self
+                .name
+                .clone()
+                .unwrap_or_else(|| connection.profile_name()),
             connection,
             user: self.user.clone(),
             password_command: self.password_command.clone(),
@@ -76,7 +78,9 @@ impl Connect {
         while self.name.is_none() && !self.yes {
             profile.name = ui::ask("Profile name", Some(&profile.connection.profile_name()))?;
             match profile.added_to_configuration(env) {
-                Err(error) if error.status() == ExitStatus::Usage => console.warn(&error.to_string()),
+                Err(error) if error.status() == ExitStatus::Usage => {
+                    console.warn(&error.to_string())
+                }
                 _ => break,
             }
         }
@@ -84,16 +88,28 @@ impl Connect {
         profile.added_to_configuration(env)?;
         let target = profile.target(env)?;
         console.note(&format!("connecting to {target}"));
-        let scope = if flags.schemas.is_empty() { Scope::Only } else { Scope::Named(flags.schemas.clone()) };
+        let scope = if flags.schemas.is_empty() {
+            Scope::Only
+        } else {
+            Scope::Named(flags.schemas.clone())
+        };
         let services = services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
         profile.schema = Some(self.choose_schema(services)?);
         profile.environment = self.choose_environment(&profile.connection)?;
         let (file, is_default) = save(&profile, env)?;
-        let overview =
-            if is_default { command!("overview") } else { command!("overview --profile {}", profile.name) };
+        let overview = if is_default {
+            command!("overview")
+        } else {
+            command!("overview --profile {}", profile.name)
+        };
         console.emit(
             &KIND,
-            &[Saved { profile, target: target.to_string(), file, is_default }],
+            &[Saved {
+                profile,
+                target: target.to_string(),
+                file,
+                is_default,
+            }],
             None,
             &Summary::new(),
         )?;
@@ -106,18 +122,30 @@ impl Connect {
     fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<Candidate> {
         let found = discover(&self.path, self.environment.as_deref(), env)?;
         let mut candidates = found.candidates;
-        candidates
-            .retain(|one| self.connection.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(&one.name)));
+        candidates.retain(|one| {
+            self.connection
+                .as_ref()
+                .is_none_or(|name| name.eq_ignore_ascii_case(&one.name))
+        });
         // A skipped string may be the one that the service really uses.
-        found.skipped.iter().for_each(|error| console.note(&format!("skipped: {}", error.with_causes())));
+        found
+            .skipped
+            .iter()
+            .for_each(|error| console.note(&format!("skipped: {}", error.with_causes())));
         if self.yes && candidates.iter().any(|one| one.is_effective) {
             candidates.retain(|one| one.is_effective);
         }
-        let labels: Vec<String> =
-            candidates.iter().map(|one| format!("{} in {} ({})", one.name, one.place, one.server)).collect();
+        let labels: Vec<String> = candidates
+            .iter()
+            .map(|one| format!("{} in {} ({})", one.name, one.place, one.server))
+            .collect();
         let chosen = match labels.len() {
             0 => {
-                let named = self.connection.as_ref().map(|name| format!(" named {name}")).unwrap_or_default();
+                let named = self
+                    .connection
+                    .as_ref()
+                    .map(|name| format!(" named {name}"))
+                    .unwrap_or_default();
                 return Err(Error::new(
                     ExitStatus::Empty,
                     format!("found no PostgreSQL connection string{named} in {}", self.path.display()),
@@ -156,9 +184,10 @@ impl Connect {
         let is_production = match (&self.environment, self.yes) {
             (Some(environment), _) => return Ok(Some(environment.clone())),
             (None, true) => guess,
-            (None, false) => {
-                ui::confirm_or("Is this production? Changes then need extra confirmation.", guess)?
-            }
+            (None, false) => ui::confirm_or(
+                "Is this production? Changes then need extra confirmation.",
+                guess,
+            )?,
         };
         Ok(is_production.then(|| "production".to_owned()))
     }
@@ -166,18 +195,36 @@ impl Connect {
 
 /// Connects, and returns the service that commands would use, or all of them if there is a choice. It is never empty.
 fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime
-        .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
-    let mut store =
-        Store::new(target.clone(), Limits { connect: timeout, statement: TIMEOUT, lock: TIMEOUT }, scope);
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build();
+    let runtime = runtime.map_err(|error| {
+        Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
+    })?;
+    let mut store = Store::new(
+        target.clone(),
+        Limits {
+            connect: timeout,
+            statement: TIMEOUT,
+            lock: TIMEOUT,
+        },
+        scope,
+    );
     runtime.block_on(async {
-        let found = store.read_bare(async |tx| Ok(tx.capabilities().clone())).await?;
-        let services =
-            match found.service.is_empty() && found.services.len() > 1 && *store.scope() == Scope::Only {
-                true => Ok(found.services),
-                false => store.read(async |tx| Ok(vec![tx.capabilities().service.clone()])).await,
-            };
+        let found = store
+            .read_bare(async |tx| Ok(tx.capabilities().clone()))
+            .await?;
+        let services = match found.service.is_empty()
+            && found.services.len() > 1
+            && *store.scope() == Scope::Only
+        {
+            true => Ok(found.services),
+            false => {
+                store
+                    .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))
+                    .await
+            }
+        };
         store.close().await;
         services
     })
@@ -206,12 +253,20 @@ pub static KIND: Kind<Saved> = Kind {
         Column::new("profile", "its name").shows(|saved| saved.profile.name.clone().into()),
         Column::new("default", "whether commands use it without --profile")
             .shows(|saved| saved.is_default.into()),
-        Column::new("target", "the user, server and database").shows(|saved| saved.target.clone().into()),
-        Column::new("schema", "the service's schema").shows(|saved| saved.profile.schema.clone().into()),
-        Column::new("environment", "its environment; null if it is not production and none was specified")
-            .shows(|saved| saved.profile.environment.clone().into()),
-        Column::new("source", "the file or variable that has the connection string")
-            .shows(|saved| saved.profile.connection.place.clone().into()),
+        Column::new("target", "the user, server and database")
+            .shows(|saved| saved.target.clone().into()),
+        Column::new("schema", "the service's schema")
+            .shows(|saved| saved.profile.schema.clone().into()),
+        Column::new(
+            "environment",
+            "its environment; null if it is not production and none was specified",
+        )
+        .shows(|saved| saved.profile.environment.clone().into()),
+        Column::new(
+            "source",
+            "the file or variable that has the connection string",
+        )
+        .shows(|saved| saved.profile.connection.place.clone().into()),
         Column::new("saved_in", "the configuration file").shows(|saved| saved.file.clone().into()),
     ],
     id: "profile",

@@ -12,10 +12,18 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     if needs_all_rows(context) || !(context.globals.output.quick || for_people) {
         return Ok(());
     }
-    let rows = match context.env.var("WHIZBANG_QUICK_ROWS").map(str::parse::<i32>) {
+    let rows = match context
+        .env
+        .var("WHIZBANG_QUICK_ROWS")
+        .map(str::parse::<i32>)
+    {
         None => ROWS,
         Some(Ok(rows)) if rows >= 10 => rows,
-        Some(_) => return Err(Error::config("WHIZBANG_QUICK_ROWS must be a number of at least 10")),
+        Some(_) => {
+            return Err(Error::config(
+                "WHIZBANG_QUICK_ROWS must be a number of at least 10",
+            ));
+        }
     };
     context.store.set_depth(Depth::Bounded(rows));
     Ok(())
@@ -23,13 +31,18 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
 
 /// With any `--fail-if-*` flag, the exit code says something about all rows.
 fn needs_all_rows(context: &Context<'_>) -> bool {
-    context.globals.output.thorough || context.argv.iter().any(|word| word.starts_with("--fail-if-"))
+    context.globals.output.thorough
+        || context
+            .argv
+            .iter()
+            .any(|word| word.starts_with("--fail-if-"))
 }
 
 /// Names `--quick` in the error of a report that ran out of time only because scripts get everything by default.
 pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
-    let would_help =
-        context.store.depth() == Depth::Complete && !context.globals.output.quick && !needs_all_rows(context);
+    let would_help = context.store.depth() == Depth::Complete
+        && !context.globals.output.quick
+        && !needs_all_rows(context);
     match error.status() {
         ExitStatus::Timeout if would_help => error
             .hint("for very large tables, use `--quick` to read only some rows and report what was skipped"),
@@ -47,7 +60,9 @@ pub fn warning(context: &Context<'_>) -> Option<String> {
 
 /// Warns of what was left out, and returns whether there was anything.
 pub fn warn(context: &mut Context<'_>) -> bool {
-    let Some(warning) = warning(context) else { return false };
+    let Some(warning) = warning(context) else {
+        return false;
+    };
     context.console.warn(&warning);
     true
 }

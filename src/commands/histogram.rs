@@ -32,7 +32,15 @@ pub struct Bar {
 
 /// The report of a histogram. `doc` says what one row is.
 pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>> {
-    Kind { name, version: 1, doc, columns: COLUMNS, id: "group", shape: Shape::List, summary: SUMMARY }
+    Kind {
+        name,
+        version: 1,
+        doc,
+        columns: COLUMNS,
+        id: "group",
+        shape: Shape::List,
+        summary: SUMMARY,
+    }
 }
 
 const COLUMNS: &[Field<InService<Bar>>] = &[
@@ -61,7 +69,10 @@ const COLUMNS: &[Field<InService<Bar>>] = &[
 
 const SUMMARY: &[(&str, &str)] = &[
     ("by", "the field that rows are grouped by"),
-    ("groups", "total number of groups, including those not shown"),
+    (
+        "groups",
+        "total number of groups, including those not shown",
+    ),
     ("total", "total number of rows in all groups"),
 ];
 
@@ -76,32 +87,56 @@ pub fn print(
     histograms: Vec<(String, Histogram)>,
     list: (String, Option<&str>),
 ) -> Result<ExitStatus> {
-    let total: i64 = histograms.iter().map(|(_, histogram)| histogram.total).sum();
-    let groups: i64 = histograms.iter().map(|(_, histogram)| histogram.group_count).sum();
+    let total: i64 = histograms
+        .iter()
+        .map(|(_, histogram)| histogram.total)
+        .sum();
+    let groups: i64 = histograms
+        .iter()
+        .map(|(_, histogram)| histogram.group_count)
+        .sum();
     let summary = Summary::from_iter([
         ("by".to_owned(), json!(by)),
         ("groups".to_owned(), json!(groups)),
         ("total".to_owned(), json!(total)),
     ]);
-    let without_key =
-        histograms.iter().flat_map(|(_, histogram)| &histogram.groups).find(|group| group.key.is_none());
-    let without_tenant = without_key.filter(|_| by == "tenant").map(|group| group.count);
-    let shown = || histograms.iter().flat_map(|(_, histogram)| &histogram.groups);
+    let without_key = histograms
+        .iter()
+        .flat_map(|(_, histogram)| &histogram.groups)
+        .find(|group| group.key.is_none());
+    let without_tenant = without_key
+        .filter(|_| by == "tenant")
+        .map(|group| group.count);
+    let shown = || {
+        histograms
+            .iter()
+            .flat_map(|(_, histogram)| &histogram.groups)
+    };
     let greatest = shown().map(|group| group.count).max().unwrap_or(0);
     let first = histograms.iter().find_map(|(service, histogram)| {
-        let key = histogram.groups.iter().find_map(|group| group.key.clone())?;
+        let key = histogram
+            .groups
+            .iter()
+            .find_map(|group| group.key.clone())?;
         Some((service.clone(), key))
     });
-    let (shown_groups, shown_rows) =
-        shown().fold((0, 0), |(groups, rows), group| (groups + 1, rows + group.count));
+    let (shown_groups, shown_rows) = shown().fold((0, 0), |(groups, rows), group| {
+        (groups + 1, rows + group.count)
+    });
     let rows: Vec<_> = histograms
         .into_iter()
         .flat_map(|(service, histogram)| {
             let total = histogram.total;
-            histogram
-                .groups
-                .into_iter()
-                .map(move |group| InService::new(&service, Bar { group, total, greatest }))
+            histogram.groups.into_iter().map(move |group| {
+                InService::new(
+                    &service,
+                    Bar {
+                        group,
+                        total,
+                        greatest,
+                    },
+                )
+            })
         })
         .collect();
     let status = context.emit(kind, &rows, &summary)?;
@@ -121,7 +156,10 @@ pub fn print(
     if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
         context.console.note(note);
     }
-    filter.local_times().iter().for_each(|note| context.console.note(note));
+    filter
+        .local_times()
+        .iter()
+        .for_each(|note| context.console.note(note));
     if let ((list, Some(flag)), Some((service, key))) = (list, first) {
         // `--where` takes its path and value as a single argument.
         let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
@@ -136,5 +174,9 @@ pub fn print(
 
 /// A share between 0 and 1. Counts stay far below 2^53, where a float starts to lose precision.
 pub fn ratio(part: i64, whole: i64) -> f64 {
-    if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
+    if whole == 0 {
+        0.0
+    } else {
+        part as f64 / whole as f64
+    }
 }

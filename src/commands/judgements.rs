@@ -30,7 +30,9 @@ pub async fn judged_rows(
     }
     let mut subjects: Vec<Subject<'_>> = rows.iter().map(|row| Subject::of_row(row, tx)).collect();
     let judgements = judge(tx, &filter.judge, &mut subjects).await?;
-    let repeats = subjects.iter().map(|subject| filter.judge.repeats(&subject.case));
+    let repeats = subjects
+        .iter()
+        .map(|subject| filter.judge.repeats(&subject.case));
     Ok(judgements
         .into_iter()
         .zip(repeats)
@@ -49,16 +51,27 @@ pub async fn judged_letters(
         return Ok(vec![None; letters.len()]);
     }
     let read = letters.iter().filter_map(Decoded::as_read);
-    let mut subjects: Vec<Subject<'_>> = read.map(|letter| Subject::of_letter(letter, tx)).collect();
+    let mut subjects: Vec<Subject<'_>> =
+        read.map(|letter| Subject::of_letter(letter, tx)).collect();
     let mut judgements = judge(tx, &filter.judge, &mut subjects).await?.into_iter();
-    Ok(letters.iter().map(|letter| letter.as_read().and_then(|_| judgements.next().flatten())).collect())
+    Ok(letters
+        .iter()
+        .map(|letter| letter.as_read().and_then(|_| judgements.next().flatten()))
+        .collect())
 }
 
 pub fn verdict_cell(judgement: Option<&Judgement>) -> Cell {
     match judgement {
-        Some(Judgement { verdict: Verdict::Retry, attempts_used_up: true, .. }) => {
-            WordAt { word: Verdict::Retry.name(), shown: "retry (attempts used up)", at: None }.into()
+        Some(Judgement {
+            verdict: Verdict::Retry,
+            attempts_used_up: true,
+            ..
+        }) => WordAt {
+            word: Verdict::Retry.name(),
+            shown: "retry (attempts used up)",
+            at: None,
         }
+        .into(),
         judgement => judgement.map(|judgement| judgement.verdict.name()).into(),
     }
 }
@@ -85,5 +98,6 @@ pub const ATTEMPTS_USED_UP: Column = Column::new(
 .wide()
 .needs(Lookup::Verdict);
 
-pub const RULE: Column =
-    Column::new("rule", "the rule that determined the verdict").wide().needs(Lookup::Verdict);
+pub const RULE: Column = Column::new("rule", "the rule that determined the verdict")
+    .wide()
+    .needs(Lookup::Verdict);

@@ -39,7 +39,11 @@ pub struct PageFlags {
 impl PageFlags {
     /// The exit code of a list that showed `count` rows.
     pub fn status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
-        if self.fail_if_found && count > 0 { ExitStatus::Found } else { context.status_of_list(count) }
+        if self.fail_if_found && count > 0 {
+            ExitStatus::Found
+        } else {
+            context.status_of_list(count)
+        }
     }
 }
 
@@ -66,7 +70,10 @@ pub trait List {
     /// Fetches at most `limit` rows after `after`, in the order of the list.
     ///
     /// Services can run different versions, so judge each row here, while the rules of its own service are at hand.
-    #[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
+    #[allow(
+        async_fn_in_trait,
+        reason = "only ever called with static dispatch on one thread"
+    )]
     async fn page(
         &mut self,
         tx: &mut ReadTx<'_>,
@@ -129,20 +136,41 @@ pub trait List {
 }
 
 /// Fetches and prints a list. A cursor of another list or sort order is a usage error.
-pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageFlags) -> Result<ExitStatus> {
-    let mut after =
-        flags.after.as_ref().map(Cursor::decode::<L::Key>).transpose().map_err(|error| {
+pub async fn run<L: List>(
+    context: &mut Context<'_>,
+    list: &mut L,
+    flags: &PageFlags,
+) -> Result<ExitStatus> {
+    let mut after = flags
+        .after
+        .as_ref()
+        .map(Cursor::decode::<L::Key>)
+        .transpose()
+        .map_err(|error| {
             Error::usage(error.to_string()).hint("use a cursor printed by this same list")
         })?;
-    if after.as_ref().is_some_and(|(place, _)| !list.in_order(place)) {
-        return Err(Error::usage("the cursor was created with a different sort order")
-            .hint("use the same --sort as for the previous page"));
+    if after
+        .as_ref()
+        .is_some_and(|(place, _)| !list.in_order(place))
+    {
+        return Err(
+            Error::usage("the cursor was created with a different sort order")
+                .hint("use the same --sort as for the previous page"),
+        );
     }
     let shown = context.console.layout().shown(list.kind())?;
     let prefix = context.cursor_prefix();
     // The first page is fetched before the report begins, so that the server's clock is known.
     let mut portion = flags.limit.min(CHUNK);
-    let mut rows = fetch(&mut context.store, list, after.as_ref(), &prefix, portion, &shown).await?;
+    let mut rows = fetch(
+        &mut context.store,
+        list,
+        after.as_ref(),
+        &prefix,
+        portion,
+        &shown,
+    )
+    .await?;
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
@@ -182,8 +210,14 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageF
         }
         rows = fetch(store, list, after.as_ref(), &prefix, portion, &shown).await?;
     }
-    let page = Page { limit: flags.limit, count: writer.count(), next };
-    writer.finish(Some(&page), &with_left_out(list.summary(), store)).map_err(output_failure)?;
+    let page = Page {
+        limit: flags.limit,
+        count: writer.count(),
+        next,
+    };
+    writer
+        .finish(Some(&page), &with_left_out(list.summary(), store))
+        .map_err(output_failure)?;
     for warning in odd_rows {
         console.warn(&warning);
     }
@@ -208,7 +242,10 @@ pub async fn for_each<L: List>(
     let mut after = None;
     loop {
         let rows = fetch(&mut context.store, list, after.as_ref(), "", CHUNK, &shown).await?;
-        rows.iter().map(|(_, row)| row).filter(|row| list.keep(row)).for_each(&mut visit);
+        rows.iter()
+            .map(|(_, row)| row)
+            .filter(|row| list.keep(row))
+            .for_each(&mut visit);
 
         match rows.last() {
             Some((service, row)) if rows.len() as u64 > CHUNK => {
@@ -235,7 +272,10 @@ pub fn placeholder<R>(
             None => Cell::None,
         },
     };
-    kind.columns.iter().map(|field| cell(&field.column)).collect()
+    kind.columns
+        .iter()
+        .map(|field| cell(&field.column))
+        .collect()
 }
 
 /// Fetches one page across all services in scope, with one extra row if more follow.
@@ -249,8 +289,13 @@ async fn fetch<L: List>(
 ) -> Result<Vec<(String, L::Row)>> {
     let wanted = i64::try_from(portion + 1).unwrap_or(i64::MAX);
     if !list.needs_service() {
-        let after = after.map(|(key, _)| After { key: key.clone(), inclusive: false });
-        let rows = store.read_bare(async |tx| list.page(tx, after.as_ref(), wanted, shown).await).await?;
+        let after = after.map(|(key, _)| After {
+            key: key.clone(),
+            inclusive: false,
+        });
+        let rows = store
+            .read_bare(async |tx| list.page(tx, after.as_ref(), wanted, shown).await)
+            .await?;
         return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
     }
     let pages = store
@@ -261,7 +306,10 @@ async fn fetch<L: List>(
                 inclusive: format!("{prefix}{service}") > *last,
             });
             let rows = list.page(tx, after.as_ref(), wanted, shown).await?;
-            Ok(rows.into_iter().map(|row| (service.clone(), row)).collect::<Vec<_>>())
+            Ok(rows
+                .into_iter()
+                .map(|row| (service.clone(), row))
+                .collect::<Vec<_>>())
         })
         .await?;
     let mut rows: Vec<_> = pages.into_iter().flatten().collect();

@@ -32,10 +32,18 @@ pub struct LookFlags {
 impl LookFlags {
     /// The reason and the ticket as they are recorded.
     pub fn why(&self, settings: &Settings) -> ActionReason {
-        let ticket = self.ticket.as_ref().or(settings.ticket.as_ref().map(|known| &known.value));
-        let reason = self.reason.as_ref().or(settings.reason.as_ref().map(|known| &known.value));
+        let ticket = self
+            .ticket
+            .as_ref()
+            .or(settings.ticket.as_ref().map(|known| &known.value));
+        let reason = self
+            .reason
+            .as_ref()
+            .or(settings.reason.as_ref().map(|known| &known.value));
         ActionReason {
-            reason: reason.and_then(|text| line(text)).unwrap_or_else(|| "not given".to_owned()),
+            reason: reason
+                .and_then(|text| line(text))
+                .unwrap_or_else(|| "not given".to_owned()),
             ticket: ticket.and_then(|text| line(text)),
         }
     }
@@ -87,10 +95,15 @@ pub async fn record(
     if error.status() == ExitStatus::Schema && !context.settings.is_production() {
         return;
     }
-    let hint = error.hints().first().map(|hint| format!("; {hint}")).unwrap_or_default();
-    context
-        .console
-        .warn(&format!("this view was not recorded in the audit log: {}{hint}", error.with_causes()));
+    let hint = error
+        .hints()
+        .first()
+        .map(|hint| format!("; {hint}"))
+        .unwrap_or_default();
+    context.console.warn(&format!(
+        "this view was not recorded in the audit log: {}{hint}",
+        error.with_causes()
+    ));
 }
 
 fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<Request> {
@@ -122,7 +135,13 @@ pub fn describe_selection(selection: &Value) -> String {
             let ids: Vec<&str> = ids.iter().filter_map(Value::as_str).collect();
             format!("{}: {}", count(selection), ids.join(", "))
         }
-        None if selection["filter"] == json!({}) => format!("{}: every dead letter", count(selection)),
-        None => format!("{}: every dead letter that matches {}", count(selection), selection["filter"]),
+        None if selection["filter"] == json!({}) => {
+            format!("{}: every dead letter", count(selection))
+        }
+        None => format!(
+            "{}: every dead letter that matches {}",
+            count(selection),
+            selection["filter"]
+        ),
     }
 }

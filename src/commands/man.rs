@@ -26,10 +26,13 @@ impl Man {
         let name = page_name(&program, &self.command);
         let pages = pages(program)?;
         let Some(folder) = &self.dir else {
-            let page = pages.into_iter().find(|page| Some(&page.name) == name.as_ref()).ok_or_else(|| {
-                Error::usage(format!("unknown command '{}'", self.command.join(" ")))
-                    .hint(format!("run {} to list all commands", command!("help all")))
-            })?;
+            let page = pages
+                .into_iter()
+                .find(|page| Some(&page.name) == name.as_ref())
+                .ok_or_else(|| {
+                    Error::usage(format!("unknown command '{}'", self.command.join(" ")))
+                        .hint(format!("run {} to list all commands", command!("help all")))
+                })?;
             console.print(&page.text)?;
             return Ok(ExitStatus::Ok);
         };
@@ -41,7 +44,11 @@ impl Man {
         for page in &pages {
             std::fs::write(folder.join(&page.name), &page.text).map_err(failure)?;
         }
-        console.note(&format!("{} pages written to {}", pages.len(), folder.display()));
+        console.note(&format!(
+            "{} pages written to {}",
+            pages.len(),
+            folder.display()
+        ));
         Ok(ExitStatus::Ok)
     }
 }
@@ -80,15 +87,22 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
 
 /// Renders the pages of a command's subcommands, then its own.
 fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
-    for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
+    for below in command
+        .get_subcommands()
+        .filter(|below| !below.is_hide_set())
+    {
         render(below, pages)?;
     }
     let bug = |cause: anyhow::Error| Error::bug("could not render a manual page").because(cause);
-    let page = clap_mangen::Man::new(command.clone()).source(concat!("whizbang ", env!("CARGO_PKG_VERSION")));
+    let page = clap_mangen::Man::new(command.clone())
+        .source(concat!("whizbang ", env!("CARGO_PKG_VERSION")));
     let mut text = Vec::new();
     page.render(&mut text).map_err(|error| bug(error.into()))?;
     let text = named_page(&String::from_utf8(text).map_err(|error| bug(error.into()))?);
-    pages.push(Page { name: page.get_filename(), text });
+    pages.push(Page {
+        name: page.get_filename(),
+        text,
+    });
     Ok(())
 }
 

@@ -64,7 +64,11 @@ impl Metrics {
         };
         let up = matches!(status, Ok(ExitStatus::Ok));
         let mut liveness = Exposition::of(FAMILIES);
-        liveness.count("whizbang_up", &[("database", &context.settings.target.database.value)], up.into());
+        liveness.count(
+            "whizbang_up",
+            &[("database", &context.settings.target.database.value)],
+            up.into(),
+        );
         exposition.append(&liveness);
         // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
         if file.is_none() || up {
@@ -83,14 +87,24 @@ impl Metrics {
             collected
         });
         let (mut all, mut status) = (Exposition::of(FAMILIES), ExitStatus::Ok);
-        for Answer { profile, value: (exposition, own) } in answers {
+        for Answer {
+            profile,
+            value: (exposition, own),
+        } in answers
+        {
             all.append(&exposition);
-            all.count("whizbang_up", &[("profile", &profile)], (own == ExitStatus::Ok).into());
+            all.count(
+                "whizbang_up",
+                &[("profile", &profile)],
+                (own == ExitStatus::Ok).into(),
+            );
             if own != ExitStatus::Ok {
                 status = ExitStatus::Partial;
             }
         }
-        fleet.failures().for_each(|(profile, _)| all.count("whizbang_up", &[("profile", profile)], 0));
+        fleet
+            .failures()
+            .for_each(|(profile, _)| all.count("whizbang_up", &[("profile", profile)], 0));
         write(fleet.console, file, &all)?;
         Ok(status)
     }
@@ -99,11 +113,20 @@ impl Metrics {
     fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
         if console.layout().format != Format::Table {
             return Err(
-                Error::usage("metrics are always printed in Prometheus format").hint("remove `--output`")
+                Error::usage("metrics are always printed in Prometheus format")
+                    .hint("remove `--output`"),
             );
         }
-        let file = self.textfile.as_deref().map(|path| Destination::create(path, true)).transpose()?;
-        if self.textfile.as_ref().is_some_and(|path| path.extension().is_none_or(|end| end != "prom")) {
+        let file = self
+            .textfile
+            .as_deref()
+            .map(|path| Destination::create(path, true))
+            .transpose()?;
+        if self
+            .textfile
+            .as_ref()
+            .is_some_and(|path| path.extension().is_none_or(|end| end != "prom"))
+        {
             console.warn("the textfile collector only reads files ending in .prom");
         }
         Ok(file)
@@ -120,12 +143,20 @@ impl Metrics {
         labels.push(("database", &context.settings.target.database.value));
         let mut exposition = Exposition::of(FAMILIES).labelled(&labels);
         let partial_view = context.store.has_partial_view();
-        services.iter().for_each(|metrics| metrics.expose(&mut exposition, partial_view));
+        services
+            .iter()
+            .for_each(|metrics| metrics.expose(&mut exposition, partial_view));
         exposition.comments.extend(depth::warning(context));
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
-            context.console.warn(&format!("some metrics were omitted: {}", error.with_causes()));
+            context.console.warn(&format!(
+                "some metrics were omitted: {}",
+                error.with_causes()
+            ));
         }
-        Ok((exposition, Vitals::status(services.iter().map(|metrics| &metrics.vitals))))
+        Ok((
+            exposition,
+            Vitals::status(services.iter().map(|metrics| &metrics.vitals)),
+        ))
     }
 
     /// Fetches the data that only `metrics` reports.
@@ -134,15 +165,29 @@ impl Metrics {
         if vitals.dead_letters.is_some() {
             types = vitals.ask(store, async |tx| self.types(tx).await).await;
         }
-        let operations = vitals.ask(store, async |tx| activity::operations(tx).await).await.flatten();
-        let checks = vitals.ask(store, async |tx| findings::last_checks(tx).await).await.unwrap_or_default();
-        ServiceMetrics { vitals, types, operations, checks }
+        let operations = vitals
+            .ask(store, async |tx| activity::operations(tx).await)
+            .await
+            .flatten();
+        let checks = vitals
+            .ask(store, async |tx| findings::last_checks(tx).await)
+            .await
+            .unwrap_or_default();
+        ServiceMetrics {
+            vitals,
+            types,
+            operations,
+            checks,
+        }
     }
 
     async fn types(&self, tx: &mut ReadTx<'_>) -> Result<(Vec<(String, i64)>, i64)> {
         let (mut named, mut total) = (Vec::new(), 0);
         let statuses = unrecovered(tx.capabilities().recovery());
-        let filter = DeadLetterFilter { statuses, ..DeadLetterFilter::default() };
+        let filter = DeadLetterFilter {
+            statuses,
+            ..DeadLetterFilter::default()
+        };
         // The total comes with each row, so at least one row is needed.
         let limit = Some(self.types.max(1));
         dead_letter_counts::count(tx, &filter, CountBy::Type, limit, |counted| {
@@ -158,7 +203,9 @@ impl Metrics {
 }
 
 fn write(console: &mut Console, file: Option<Destination>, exposition: &Exposition) -> Result<()> {
-    let Some(mut file) = file else { return console.print(&exposition.text()) };
+    let Some(mut file) = file else {
+        return console.print(&exposition.text());
+    };
     file.readable_by_all()?;
     file.write(&exposition.text())?;
     file.finish()
@@ -169,7 +216,11 @@ impl ServiceMetrics {
         let vitals = &self.vitals;
         let service = ("service", vitals.service.as_str());
         if let Some(micros) = vitals.now.unix_micros() {
-            out.add("whizbang_collected_timestamp_seconds", &[service], micros.div_euclid(1_000_000) as f64);
+            out.add(
+                "whizbang_collected_timestamp_seconds",
+                &[service],
+                micros.div_euclid(1_000_000) as f64,
+            );
         }
         for table in WorkTable::ALL {
             self.expose_table(out, table);
@@ -181,12 +232,24 @@ impl ServiceMetrics {
                 State::Critical => 2,
                 State::Unknown => 3,
             };
-            out.count("whizbang_check_state", &[service, ("check", finding.name)], state);
+            out.count(
+                "whizbang_check_state",
+                &[service, ("check", finding.name)],
+                state,
+            );
             let acknowledged = finding.acknowledged.is_some().into();
-            out.count("whizbang_check_acknowledged", &[service, ("check", finding.name)], acknowledged);
+            out.count(
+                "whizbang_check_acknowledged",
+                &[service, ("check", finding.name)],
+                acknowledged,
+            );
             for measured in &finding.measured {
                 if let Some(value) = measured.value.number().filter(|_| !finding.partial) {
-                    let labels = [service, ("check", finding.name), ("measure", measured.label.as_str())];
+                    let labels = [
+                        service,
+                        ("check", finding.name),
+                        ("measure", measured.label.as_str()),
+                    ];
                     out.add("whizbang_check_value", &labels, value);
                 }
             }
@@ -197,32 +260,63 @@ impl ServiceMetrics {
         if let Some(totals) = &vitals.dead_letters {
             let counts = totals.by_status();
             for status in STATUSES {
-                let count = counts.iter().find(|one| one.status == status).map_or(0, |one| one.count);
-                out.count("whizbang_dead_letters", &[service, ("status", &status.to_string())], count);
+                let count = counts
+                    .iter()
+                    .find(|one| one.status == status)
+                    .map_or(0, |one| one.count);
+                out.count(
+                    "whizbang_dead_letters",
+                    &[service, ("status", &status.to_string())],
+                    count,
+                );
             }
             for (reason, count) in bounded_reasons(&totals.unrecovered_by_reason()) {
                 let labels = [service, ("reason", reason.as_str())];
-                out.count("whizbang_unrecovered_dead_letters_by_reason", &labels, count);
+                out.count(
+                    "whizbang_unrecovered_dead_letters_by_reason",
+                    &labels,
+                    count,
+                );
             }
         }
         if let Some((named, total)) = &self.types {
             for (name, count) in named {
-                out.count("whizbang_unrecovered_dead_letters_by_type", &[service, ("type", name)], *count);
+                out.count(
+                    "whizbang_unrecovered_dead_letters_by_type",
+                    &[service, ("type", name)],
+                    *count,
+                );
             }
             let other = total - named.iter().map(|(_, count)| count).sum::<i64>();
-            out.count("whizbang_unrecovered_dead_letters_by_type", &[service, ("type", OTHER)], other);
+            out.count(
+                "whizbang_unrecovered_dead_letters_by_type",
+                &[service, ("type", OTHER)],
+                other,
+            );
         }
         if let Some((live, gone)) = vitals.instances() {
             out.count("whizbang_instances", &[service, ("state", "live")], live);
             out.count("whizbang_instances", &[service, ("state", "gone")], gone);
         }
-        if let Some(latest) = self.checks.iter().filter_map(|one| one.checked_at.unix_micros()).max() {
-            let (critical, open) = self
-                .checks
-                .iter()
-                .fold((0, 0), |(critical, open), one| (critical + one.critical, open + one.open));
-            out.count("whizbang_open_findings", &[service, ("severity", "critical")], critical);
-            out.count("whizbang_open_findings", &[service, ("severity", "warning")], open - critical);
+        if let Some(latest) = self
+            .checks
+            .iter()
+            .filter_map(|one| one.checked_at.unix_micros())
+            .max()
+        {
+            let (critical, open) = self.checks.iter().fold((0, 0), |(critical, open), one| {
+                (critical + one.critical, open + one.open)
+            });
+            out.count(
+                "whizbang_open_findings",
+                &[service, ("severity", "critical")],
+                critical,
+            );
+            out.count(
+                "whizbang_open_findings",
+                &[service, ("severity", "warning")],
+                open - critical,
+            );
             let name = "whizbang_invariants_checked_timestamp_seconds";
             out.add(name, &[service], latest.div_euclid(1_000_000) as f64);
         }
@@ -233,13 +327,20 @@ impl ServiceMetrics {
 
     fn expose_table(&self, out: &mut Exposition, table: WorkTable) {
         let vitals = &self.vitals;
-        let labels = [("service", vitals.service.as_str()), ("table", table.name())];
+        let labels = [
+            ("service", vitals.service.as_str()),
+            ("table", table.name()),
+        ];
         if let Some(states) = vitals.table(table) {
             for (state, name) in STATES {
                 // Only the outbox has rows that wait for the coalesce worker.
                 if state != WorkState::Coalescing || table == WorkTable::Outbox {
                     let rows = vitals.rows(table, state).unwrap_or_default();
-                    out.count("whizbang_work_rows", &[labels[0], labels[1], ("state", name)], rows);
+                    out.count(
+                        "whizbang_work_rows",
+                        &[labels[0], labels[1], ("state", name)],
+                        rows,
+                    );
                 }
             }
             out.count("whizbang_failed_work_rows", &labels, states.failed);
@@ -249,7 +350,10 @@ impl ServiceMetrics {
             }
         }
         // Omit counts that are incomplete.
-        let survey = vitals.streams.as_ref().and_then(|streams| streams.surveys.get(&table));
+        let survey = vitals
+            .streams
+            .as_ref()
+            .and_then(|streams| streams.surveys.get(&table));
         if let Some(survey) = survey.filter(|survey| !survey.partial) {
             if table != WorkTable::Inbox {
                 out.count("whizbang_blocked_streams", &labels, survey.blocked);
@@ -274,18 +378,33 @@ fn bounded_reasons(reasons: &[(FailureReason, i64)]) -> BTreeMap<String, i64> {
     for (reason, count) in reasons {
         let name = reason.to_string();
         let known = FailureReason::names().any(|known| known == name);
-        *named.entry(if known { name } else { OTHER.to_owned() }).or_default() += count;
+        *named
+            .entry(if known { name } else { OTHER.to_owned() })
+            .or_default() += count;
     }
     named
 }
 
-fn expose_operations(out: &mut Exposition, service: (&'static str, &str), operations: &[OperationCount]) {
-    let known = |action: &str| Action::ALL.iter().map(|known| known.name()).find(|known| *known == action);
+fn expose_operations(
+    out: &mut Exposition,
+    service: (&'static str, &str),
+    operations: &[OperationCount],
+) {
+    let known = |action: &str| {
+        Action::ALL
+            .iter()
+            .map(|known| known.name())
+            .find(|known| *known == action)
+    };
     let mut open = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     // Prometheus sees no increase in a counter that first appears with a value above 0.
-    for action in Action::ALL.iter().map(|action| action.name()).chain([OTHER]) {
+    for action in Action::ALL
+        .iter()
+        .map(|action| action.name())
+        .chain([OTHER])
+    {
         ended.extend(ENDED.map(|state| ((action, state), 0)));
         items.extend(RESULTS.map(|result| ((action, result), 0)));
     }
@@ -295,7 +414,8 @@ fn expose_operations(out: &mut Exposition, service: (&'static str, &str), operat
             None => open += one.operations,
             Some(state) => {
                 *ended.entry((action, state)).or_default() += one.operations;
-                for (result, count) in RESULTS.into_iter().zip([one.done, one.skipped, one.failed]) {
+                for (result, count) in RESULTS.into_iter().zip([one.done, one.skipped, one.failed])
+                {
                     *items.entry((action, result)).or_default() += count;
                 }
             }
@@ -303,7 +423,11 @@ fn expose_operations(out: &mut Exposition, service: (&'static str, &str), operat
     }
     out.count("whizbang_open_operations", &[service], open);
     for ((action, state), count) in ended {
-        out.count("whizbang_operations_total", &[service, ("action", action), ("state", state)], count);
+        out.count(
+            "whizbang_operations_total",
+            &[service, ("action", action), ("state", state)],
+            count,
+        );
     }
     for ((action, result), count) in items {
         out.count(
@@ -349,7 +473,10 @@ static FAMILIES: &[Family] = &[
         "whizbang_partial",
         "With --quick or --partial-view: 1 if the service's counts are lower bounds.",
     ),
-    Family::gauge("whizbang_up", "1 if the database was read completely, otherwise 0."),
+    Family::gauge(
+        "whizbang_up",
+        "1 if the database was read completely, otherwise 0.",
+    ),
     Family::gauge(
         "whizbang_collected_timestamp_seconds",
         "When the metrics were collected, by the database server's clock.",
@@ -358,14 +485,26 @@ static FAMILIES: &[Family] = &[
         "whizbang_check_state",
         "State of each `whizbang check` check with its default thresholds: 0 ok, 1 warning, 2 critical, 3 unknown.",
     ),
-    Family::gauge("whizbang_check_acknowledged", "1 while an acknowledgement silences the check, else 0."),
+    Family::gauge(
+        "whizbang_check_acknowledged",
+        "1 while an acknowledgement silences the check, else 0.",
+    ),
     Family::gauge(
         "whizbang_check_value",
         "Value measured by each check, with the same name and unit as in `whizbang check`.",
     ),
-    Family::gauge("whizbang_work_rows", "Unprocessed rows by work table and state."),
-    Family::gauge("whizbang_failed_work_rows", "Unprocessed rows with the Failed bit set."),
-    Family::gauge("whizbang_poison_candidates", "Unprocessed rows that have reached the attempt threshold."),
+    Family::gauge(
+        "whizbang_work_rows",
+        "Unprocessed rows by work table and state.",
+    ),
+    Family::gauge(
+        "whizbang_failed_work_rows",
+        "Unprocessed rows with the Failed bit set.",
+    ),
+    Family::gauge(
+        "whizbang_poison_candidates",
+        "Unprocessed rows that have reached the attempt threshold.",
+    ),
     Family::gauge(
         "whizbang_oldest_waiting_row_age_seconds",
         "Age of the oldest claimable row, based on row state alone; 0 if there is none.",
@@ -387,10 +526,25 @@ static FAMILIES: &[Family] = &[
         "whizbang_unrecovered_dead_letters_by_type",
         "Dead letters that are neither recovered nor given up, by message type; less frequent types are grouped as other.",
     ),
-    Family::gauge("whizbang_instances", "Registered service instances, live or gone."),
-    Family::gauge("whizbang_open_findings", "Unresolved invariant violations as of the latest checks."),
-    Family::gauge("whizbang_invariants_checked_timestamp_seconds", "When an invariant was last checked."),
-    Family::gauge("whizbang_open_operations", "Operations that are planned or in progress."),
+    Family::gauge(
+        "whizbang_instances",
+        "Registered service instances, live or gone.",
+    ),
+    Family::gauge(
+        "whizbang_open_findings",
+        "Unresolved invariant violations as of the latest checks.",
+    ),
+    Family::gauge(
+        "whizbang_invariants_checked_timestamp_seconds",
+        "When an invariant was last checked.",
+    ),
+    Family::gauge(
+        "whizbang_open_operations",
+        "Operations that are planned or in progress.",
+    ),
     Family::counter("whizbang_operations_total", "Operations that have ended."),
-    Family::counter("whizbang_operation_items_total", "Items in ended operations, by result."),
+    Family::counter(
+        "whizbang_operation_items_total",
+        "Items in ended operations, by result.",
+    ),
 ];

@@ -53,12 +53,21 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
         .filter_map(|finding| {
             let need = finding.need.as_ref()?;
             let command = Command::new(&need.command).of(finding.service.as_str());
-            Some(Need { finding, text: &need.text, command, remedy: need.remedy.as_deref() })
+            Some(Need {
+                finding,
+                text: &need.text,
+                command,
+                remedy: need.remedy.as_deref(),
+            })
         })
         .collect();
     needs.sort_by_key(|Need { finding, .. }| {
         let urgency = URGENCY.iter().position(|name| *name == finding.name);
-        (SYMPTOMS.contains(&finding.name), finding.state != State::Critical, urgency)
+        (
+            SYMPTOMS.contains(&finding.name),
+            finding.state != State::Critical,
+            urgency,
+        )
     });
     needs
 }
@@ -76,9 +85,16 @@ pub(super) struct Postponed {
 /// Lists the dead letters that operators hold, and the acknowledged checks.
 pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
     let of = |command: Command| command.of(vitals.service.as_str());
-    let held = vitals.dead_letters.as_ref().and_then(|totals| totals.held_by_operators());
+    let held = vitals
+        .dead_letters
+        .as_ref()
+        .and_then(|totals| totals.held_by_operators());
     let held = held.map(|(count, oldest)| {
-        let at_least = if vitals.parts.contains(&Part::DeadLetters) { "at least " } else { "" };
+        let at_least = if vitals.parts.contains(&Part::DeadLetters) {
+            "at least "
+        } else {
+            ""
+        };
         let letters = counted(count, "dead letter", "dead letters");
         Postponed {
             check: "dead-letters",
@@ -95,26 +111,55 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
         };
         let until = known.until.relative_to(vitals.now);
         let text = format!("{text} (acknowledged by {}, expires {until})", by.actor);
-        Some(Postponed { check: finding.name, acknowledged: true, text, command: of(Command::new(command)) })
+        Some(Postponed {
+            check: finding.name,
+            acknowledged: true,
+            text,
+            command: of(Command::new(command)),
+        })
     });
     held.into_iter().chain(acknowledged).collect()
 }
 
 /// Says what resolves by itself, provided that the service claims work.
 pub(super) fn automatic(vitals: &Vitals) -> Option<String> {
-    vitals.circumstances.as_ref().filter(|circumstances| circumstances.standstill().is_none())?;
-    let streams = vitals.survey().map_or(0, |survey| survey.streams.by_themselves());
-    let letters = vitals.dead_letters.as_ref().map_or(0, |totals| totals.retried_automatically());
-    let parts = [(streams, "stream", "streams"), (letters, "dead letter", "dead letters")];
+    vitals
+        .circumstances
+        .as_ref()
+        .filter(|circumstances| circumstances.standstill().is_none())?;
+    let streams = vitals
+        .survey()
+        .map_or(0, |survey| survey.streams.by_themselves());
+    let letters = vitals
+        .dead_letters
+        .as_ref()
+        .map_or(0, |totals| totals.retried_automatically());
+    let parts = [
+        (streams, "stream", "streams"),
+        (letters, "dead letter", "dead letters"),
+    ];
     let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
-    let parts: Vec<String> = parts.map(|(count, one, many)| counted(count, one, many)).collect();
-    let at_least = if vitals.parts.is_empty() { "" } else { "at least " };
-    (!parts.is_empty()).then(|| format!("{at_least}{} will be retried automatically", parts.join(" and ")))
+    let parts: Vec<String> = parts
+        .map(|(count, one, many)| counted(count, one, many))
+        .collect();
+    let at_least = if vitals.parts.is_empty() {
+        ""
+    } else {
+        "at least "
+    };
+    (!parts.is_empty()).then(|| {
+        format!(
+            "{at_least}{} will be retried automatically",
+            parts.join(" and ")
+        )
+    })
 }
 
 /// The checks that could not determine their state.
 pub(super) fn unknown(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
-    findings.iter().filter(|finding| finding.counts_as() == State::Unknown && !lacks_schema(finding))
+    findings
+        .iter()
+        .filter(|finding| finding.counts_as() == State::Unknown && !lacks_schema(finding))
 }
 
 /// The checks that do not apply because this database lacks their schema.
@@ -136,12 +181,16 @@ pub(super) fn rows(findings: &[Finding]) -> Rows {
         remedy: finding.need.as_ref().and_then(|need| need.remedy.clone()),
     };
     let needs = needs(findings);
-    let unknown = unknown(findings).chain(not_applicable(findings)).filter(|finding| finding.need.is_none());
+    let unknown = unknown(findings)
+        .chain(not_applicable(findings))
+        .filter(|finding| finding.need.is_none());
     let unknown = unknown.map(|finding| {
         let command = Command::new(&finding.command).of(finding.service.as_str());
         row(finding, &finding.message, command)
     });
-    let needs = needs.into_iter().map(|need| row(need.finding, need.text, need.command));
+    let needs = needs
+        .into_iter()
+        .map(|need| row(need.finding, need.text, need.command));
     Rows::of(COLUMNS, needs.chain(unknown))
 }
 
@@ -154,18 +203,26 @@ pub(super) struct NeedRow {
 }
 
 pub(super) const COLUMNS: &[Field<NeedRow>] = &[
-    Column::new("check", "the `whizbang check` check that found it").shows(|need| need.check.into()),
-    Column::new("state", "warning, critical, or unknown if the check has no result")
-        .shows(|need| need.state.word().into()),
+    Column::new("check", "the `whizbang check` check that found it")
+        .shows(|need| need.check.into()),
+    Column::new(
+        "state",
+        "warning, critical, or unknown if the check has no result",
+    )
+    .shows(|need| need.state.word().into()),
     Column::new("text", "description of the problem").shows(|need| need.text.clone().into()),
     Column::new("command", "the command to run first").shows(|need| need.command.line().into()),
-    Column::new("remedy", "the cause and how to fix it, if the service itself is at fault")
-        .wide()
-        .shows(|need| need.remedy.clone().into()),
+    Column::new(
+        "remedy",
+        "the cause and how to fix it, if the service itself is at fault",
+    )
+    .wide()
+    .shows(|need| need.remedy.clone().into()),
 ];
 
 pub(super) const POSTPONED: &[Field<Postponed>] = &[
-    Column::new("check", "the `whizbang check` check that it belongs to").shows(|row| row.check.into()),
+    Column::new("check", "the `whizbang check` check that it belongs to")
+        .shows(|row| row.check.into()),
     Column::new("text", "description of what was postponed").shows(|row| row.text.clone().into()),
     Column::new("command", "the command that lists it").shows(|row| row.command.line().into()),
 ];

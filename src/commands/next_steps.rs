@@ -11,8 +11,17 @@ pub fn print(console: &mut Console, steps: &[Step]) {
     if !console.layout().is_for_people() {
         return;
     }
-    let width = steps.iter().map(|(label, _)| label.len()).max().unwrap_or_default() + 1;
+    let width = steps
+        .iter()
+        .map(|(label, _)| label.len())
+        .max()
+        .unwrap_or_default()
+        + 1;
     for (label, command) in steps {
-        console.suggest(&format!("{:width$} {}", format!("{label}:"), command.line()));
+        console.suggest(&format!(
+            "{:width$} {}",
+            format!("{label}:"),
+            command.line()
+        ));
     }
 }

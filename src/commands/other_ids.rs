@@ -15,12 +15,19 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
     }
     let found = context
         .store
-        .read_each(async |tx| Ok((tx.capabilities().service.clone(), other_ids::find(tx, ids).await?)))
+        .read_each(async |tx| {
+            Ok((
+                tx.capabilities().service.clone(),
+                other_ids::find(tx, ids).await?,
+            ))
+        })
         .await?;
     let mut sentences = BTreeMap::new();
     for (service, others) in found {
         for (id, other) in others {
-            sentences.entry(id).or_insert_with(|| other.sentence(id, &service));
+            sentences
+                .entry(id)
+                .or_insert_with(|| other.sentence(id, &service));
         }
     }
     Ok(sentences)
@@ -28,7 +35,10 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
 
 /// Like [`sentences`] for one id, but an unknown id gets a sentence too.
 pub async fn instead(context: &mut Context<'_>, id: Uuid) -> Result<String> {
-    Ok(sentences(context, &[id]).await?.remove(&id).unwrap_or_else(|| nothing_known(id)))
+    Ok(sentences(context, &[id])
+        .await?
+        .remove(&id)
+        .unwrap_or_else(|| nothing_known(id)))
 }
 
 pub fn nothing_known(id: Uuid) -> String {

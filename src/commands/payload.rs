@@ -35,7 +35,9 @@ pub struct Payload {
 impl PayloadFlags {
     /// How to show bodies. `None` if they were not asked for, and so are not fetched.
     pub fn wanted(&self, context: &Context<'_>) -> Result<Option<Payload>> {
-        (self.payload || self.raw).then(|| Payload::new(context, self.raw)).transpose()
+        (self.payload || self.raw)
+            .then(|| Payload::new(context, self.raw))
+            .transpose()
     }
 }
 
@@ -49,14 +51,21 @@ pub fn redactor(settings: &Settings) -> Result<Redactor> {
 
 impl Payload {
     pub fn new(context: &Context<'_>, raw: bool) -> Result<Self> {
-        let redactor = if raw { Redactor::default() } else { redactor(&context.settings)? };
+        let redactor = if raw {
+            Redactor::default()
+        } else {
+            redactor(&context.settings)?
+        };
         Ok(Self { raw, redactor })
     }
 
     /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
     /// are still shown, redacted by the built-in keys.
     pub fn for_record(settings: &Settings, raw: bool) -> Self {
-        Self { raw, redactor: settings.redactor() }
+        Self {
+            raw,
+            redactor: settings.redactor(),
+        }
     }
 
     /// A copy of the document, redacted unless `--raw` was given.
@@ -70,7 +79,9 @@ impl Payload {
 
     /// Stored JSON as a cell.
     pub fn cell(&self, stored: Option<String>) -> Cell {
-        let Some(text) = stored else { return Cell::None };
+        let Some(text) = stored else {
+            return Cell::None;
+        };
         if self.raw {
             return RawValue::from_string(text.clone()).map_or(Cell::Text(text), Cell::Raw);
         }

@@ -59,12 +59,14 @@ impl Promote {
         self.guards.only(self.selection.table());
         let generation = self.generation.as_deref().map(str::trim);
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
-            return Err(Error::usage("the generation is empty or contains control characters").hint(
-                format!(
-                    "use the value that the service records; {} lists the generations in use",
-                    command!("dlq histogram --by generation")
+            return Err(
+                Error::usage("the generation is empty or contains control characters").hint(
+                    format!(
+                        "use the value that the service records; {} lists the generations in use",
+                        command!("dlq histogram --by generation")
+                    ),
                 ),
-            ));
+            );
         }
         let fate = match (self.give_up, self.let_service_recover) {
             (true, _) => Fate::GiveUp,
@@ -87,18 +89,27 @@ impl Promote {
         };
         let verb = Promoting::new(author, options, self.guards);
         if self.report && !context.console.layout().is_for_people() {
-            return Err(Error::usage("`--report` has no machine-readable output")
-                .hint(format!("in scripts, use {}", command!("message show ID --payload -o json"))));
+            return Err(
+                Error::usage("`--report` has no machine-readable output").hint(format!(
+                    "in scripts, use {}",
+                    command!("message show ID --payload -o json")
+                )),
+            );
         }
         let conclusion = match self.with_followers {
-            true => self.selection.run_with_followers(context, &verb, &self.change).await?,
+            true => {
+                self.selection
+                    .run_with_followers(context, &verb, &self.change)
+                    .await?
+            }
             false => self.selection.run(context, &verb, &self.change).await?,
         };
         if let Some(operation) = conclusion.made.filter(|_| self.report) {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
-                let message =
-                    format!("the messages were moved, but the report could not be created: {error}");
+                let message = format!(
+                    "the messages were moved, but the report could not be created: {error}"
+                );
                 error.with_message(message)
             })?;
         }

@@ -42,14 +42,19 @@ impl Replay {
         };
         let replay = Replaying::new(options, &context.settings)?;
         if self.follow && !context.console.layout().is_for_people() {
-            return Err(Error::usage("`--follow` has no machine-readable output").hint(format!(
-                "in scripts, use {} with the `operation_id` from the output",
-                command!("operation watch OPERATION_ID")
-            )));
+            return Err(
+                Error::usage("`--follow` has no machine-readable output").hint(format!(
+                    "in scripts, use {} with the `operation_id` from the output",
+                    command!("operation watch OPERATION_ID")
+                )),
+            );
         }
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
         if let Some(operation) = conclusion.made.filter(|_| self.follow) {
-            conclusion.status = worst([conclusion.status, Watch::first_try(operation).run(context).await?]);
+            conclusion.status = worst([
+                conclusion.status,
+                Watch::first_try(operation).run(context).await?,
+            ]);
         }
         Ok(conclusion)
     }

@@ -60,15 +60,19 @@ struct ObsoleteFlags {
 impl Undo {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let LastChange { id, is_older } = match self.id {
-            Some(id) => LastChange { id, is_older: false },
+            Some(id) => LastChange {
+                id,
+                is_older: false,
+            },
             None => find_last(context).await?,
         };
         let found = find(context, id).await?;
         let earlier = |error: Error| match self.id {
             Some(_) => error,
-            None => {
-                error.hint(format!("to undo an earlier change, pass its id from {}", command!("audit list")))
-            }
+            None => error.hint(format!(
+                "to undo an earlier change, pass its id from {}",
+                command!("audit list")
+            )),
         };
         let (method, action) = check(id, &found).map_err(earlier)?;
         let what = format!(
@@ -80,16 +84,19 @@ impl Undo {
             reason = found.reason,
         );
         if is_older && self.change.yes {
-            let error =
-                Error::new(ExitStatus::Declined, "your last change was already undone; nothing was changed");
-            return Err(
-                error.hint(format!("run {} to undo the previous change: {what}", command!("undo {id}")))
+            let error = Error::new(
+                ExitStatus::Declined,
+                "your last change was already undone; nothing was changed",
             );
+            return Err(error.hint(format!(
+                "run {} to undo the previous change: {what}",
+                command!("undo {id}")
+            )));
         }
         match is_older {
-            true => context
-                .console
-                .warn(&format!("your last change was already undone, so this undoes an older one: {what}")),
+            true => context.console.warn(&format!(
+                "your last change was already undone, so this undoes an older one: {what}"
+            )),
             false => context.console.note(&format!("undoing: {what}")),
         }
         context.store.aim_at(&found.service)?;
@@ -103,9 +110,13 @@ impl Undo {
             rerun: self.rerun,
             checks_earlier_letters: true,
         });
-        let members = Members::DoneBy { operation: id, by_message: method.by_message() };
+        let members = Members::DoneBy {
+            operation: id,
+            by_message: method.by_message(),
+        };
         let chosen = Chosen::new(members, json!({"operation": id}));
-        let mut conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        let mut conclusion =
+            changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         if let Some(previewed) = &mut conclusion.previewed {
             previewed.last_change = self.id.is_none().then_some(id);
         }

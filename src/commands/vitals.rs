@@ -54,7 +54,11 @@ impl Vitals {
 
     /// Reads each service in scope. Fails only if nothing at all can be read of a service.
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Vec<Self>> {
-        run_all_checks(store, options).await?.into_iter().map(Self::of).collect()
+        run_all_checks(store, options)
+            .await?
+            .into_iter()
+            .map(Self::of)
+            .collect()
     }
 
     fn of(round: Round) -> Result<Self> {
@@ -76,22 +80,45 @@ impl Vitals {
             return Err(errors.swap_remove(0));
         }
         let parts = cache.parts.clone();
-        let Round { service, now, findings, .. } = round;
-        let mut vitals =
-            Self { service, now, findings, parts, states, circumstances, streams, dead_letters, errors };
+        let Round {
+            service,
+            now,
+            findings,
+            ..
+        } = round;
+        let mut vitals = Self {
+            service,
+            now,
+            findings,
+            parts,
+            states,
+            circumstances,
+            streams,
+            dead_letters,
+            errors,
+        };
         vitals.explain_oldest_wait();
         Ok(vitals)
     }
 
     /// Adds the cause to the `oldest` finding, because that check only measures the wait.
     fn explain_oldest_wait(&mut self) {
-        let oldest =
-            WorkTable::ALL.into_iter().filter_map(|table| Some((self.oldest_waiting(table)?, table)));
-        let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances) else { return };
-        let is_behind = |lane: &Blocked| {
-            lane.place.table == table.wh_name() && lane.oldest_follower_at.is_some_and(|first| first == since)
+        let oldest = WorkTable::ALL
+            .into_iter()
+            .filter_map(|table| Some((self.oldest_waiting(table)?, table)));
+        let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances)
+        else {
+            return;
         };
-        let live = circumstances.instances.iter().filter(|instance| instance.live).count();
+        let is_behind = |lane: &Blocked| {
+            lane.place.table == table.wh_name()
+                && lane.oldest_follower_at.is_some_and(|first| first == since)
+        };
+        let live = circumstances
+            .instances
+            .iter()
+            .filter(|instance| instance.live)
+            .count();
         let why = match (circumstances.standstill(), live) {
             (_, 0) if self.standby().is_some() => return,
             (Some(standstill), _) => standstill.to_owned(),
@@ -101,7 +128,10 @@ impl Vitals {
             _ if self.parts.contains(&Part::Outbox) => return,
             (None, _) => "the instances are not keeping up".to_owned(),
         };
-        let needs = self.findings.iter_mut().filter(|finding| finding.name == "oldest");
+        let needs = self
+            .findings
+            .iter_mut()
+            .filter(|finding| finding.name == "oldest");
         needs
             .filter_map(|finding| finding.need.as_mut())
             .for_each(|need| need.text.push_str(&format!(": {why}")));
@@ -160,16 +190,26 @@ impl Vitals {
     }
 
     pub fn diagnosed_lanes(&self) -> impl Iterator<Item = DiagnosedLane> {
-        self.lanes().iter().map(|lane| DiagnosedLane { lane: lane.clone(), cause: self.cause(lane) })
+        self.lanes().iter().map(|lane| DiagnosedLane {
+            lane: lane.clone(),
+            cause: self.cause(lane),
+        })
     }
 
     pub fn last_heartbeat(&self) -> Option<Instant> {
-        self.circumstances.as_ref()?.instances.iter().map(|instance| instance.last_heartbeat_at).max()
+        self.circumstances
+            .as_ref()?
+            .instances
+            .iter()
+            .map(|instance| instance.last_heartbeat_at)
+            .max()
     }
 
     /// The result of the `standby` check, or `None` on a primary.
     pub fn standby(&self) -> Option<&Finding> {
-        self.findings.iter().find(|finding| finding.name == "standby")
+        self.findings
+            .iter()
+            .find(|finding| finding.name == "standby")
     }
 
     /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent instance is gone.
@@ -183,7 +223,11 @@ impl Vitals {
 
     /// The exit code of the first error in any of these services, or success.
     pub fn status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
-        services.into_iter().flat_map(|service| &service.errors).next().map_or(ExitStatus::Ok, Error::status)
+        services
+            .into_iter()
+            .flat_map(|service| &service.errors)
+            .next()
+            .map_or(ExitStatus::Ok, Error::status)
     }
 }
 

@@ -49,10 +49,22 @@ pub struct TourIds {
 pub async fn create(server: &Server) -> Result<()> {
     let building = "shop_building";
     let mut maintenance = connect(server, "postgres").await?;
-    run(&mut maintenance, "DROP DATABASE IF EXISTS shop_building WITH (FORCE)").await?;
-    run(&mut maintenance, "CREATE DATABASE shop_building TEMPLATE template0").await?;
+    run(
+        &mut maintenance,
+        "DROP DATABASE IF EXISTS shop_building WITH (FORCE)",
+    )
+    .await?;
+    run(
+        &mut maintenance,
+        "CREATE DATABASE shop_building TEMPLATE template0",
+    )
+    .await?;
     let mut connection = connect(server, building).await?;
-    run(&mut connection, "CREATE SCHEMA orders; SET search_path = orders").await?;
+    run(
+        &mut connection,
+        "CREATE SCHEMA orders; SET search_path = orders",
+    )
+    .await?;
     migrate::apply_whizbang(&mut connection, Shape::NEWEST).await?;
     migrate::apply(&mut connection).await?;
     run(&mut connection, "SET search_path = orders; BEGIN").await?;
@@ -65,8 +77,16 @@ pub async fn create(server: &Server) -> Result<()> {
     // machine.
     let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname IN ('shop', 'shop_building')";
     run(&mut maintenance, end_sessions).await?;
-    run(&mut maintenance, "DROP DATABASE IF EXISTS shop WITH (FORCE)").await?;
-    run(&mut maintenance, "ALTER DATABASE shop_building RENAME TO shop").await
+    run(
+        &mut maintenance,
+        "DROP DATABASE IF EXISTS shop WITH (FORCE)",
+    )
+    .await?;
+    run(
+        &mut maintenance,
+        "ALTER DATABASE shop_building RENAME TO shop",
+    )
+    .await
 }
 
 /// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
@@ -94,7 +114,10 @@ pub async fn keep_alive(server: &Server) -> Result<()> {
 
 /// Whether a session renews the heartbeats.
 async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
-    sqlx::query_scalar(include_str!("sql/beats.sql")).fetch_one(connection).await.map_err(failure)
+    sqlx::query_scalar(include_str!("sql/beats.sql"))
+        .fetch_one(connection)
+        .await
+        .map_err(failure)
 }
 
 /// Whether a complete incident exists.
@@ -110,7 +133,10 @@ pub async fn exists(server: &Server) -> Result<bool> {
 /// Looks up the tour's ids. The incident must be untouched.
 pub async fn tour_ids(server: &Server) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
-    sqlx::query_as(include_str!("sql/tour_ids.sql")).fetch_one(&mut connection).await.map_err(failure)
+    sqlx::query_as(include_str!("sql/tour_ids.sql"))
+        .fetch_one(&mut connection)
+        .await
+        .map_err(failure)
 }
 
 pub(super) async fn connect(server: &Server, database: &str) -> Result<PgConnection> {
@@ -128,7 +154,11 @@ pub(super) async fn connect(server: &Server, database: &str) -> Result<PgConnect
 }
 
 async fn run(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
-    connection.execute(sqlx::raw_sql(sql)).await.map(drop).map_err(failure)
+    connection
+        .execute(sqlx::raw_sql(sql))
+        .await
+        .map(drop)
+        .map_err(failure)
 }
 
 fn failure(error: sqlx::Error) -> Error {

@@ -50,7 +50,9 @@ const MANAGERS: [Manager; 4] = [
         install: &["install", "-y", "--no-install-recommends"],
         server: "postgresql",
         as_root: true,
-        side_effects: Some("The package also starts its own PostgreSQL service, which the demo doesn't use."),
+        side_effects: Some(
+            "The package also starts its own PostgreSQL service, which the demo doesn't use.",
+        ),
     },
     Manager {
         program: "dnf",
@@ -92,7 +94,8 @@ pub struct Installation {
 impl Installation {
     /// Builds the commands for the first package manager on `path` that this user may use. It runs nothing.
     fn with(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
-        let there = |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
+        let there =
+            |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
         let serves = |manager: &&Manager| there(manager.program) && (manager.as_root || !is_root);
         let manager = MANAGERS.iter().find(serves)?;
         let by_sudo = manager.as_root && !is_root && there("sudo");
@@ -100,30 +103,53 @@ impl Installation {
             Package::Server => manager.server,
             Package::Pooler => "pgbouncer",
         });
-        let begin = || by_sudo.then_some("sudo").into_iter().chain([manager.program]);
-        let refresh = (!manager.refresh.is_empty()).then(|| begin().chain(manager.refresh.iter().copied()));
+        let begin = || {
+            by_sudo
+                .then_some("sudo")
+                .into_iter()
+                .chain([manager.program])
+        };
+        let refresh =
+            (!manager.refresh.is_empty()).then(|| begin().chain(manager.refresh.iter().copied()));
         let install = begin().chain(manager.install.iter().copied()).chain(names);
-        let commands = refresh.map(Iterator::collect).into_iter().chain([install.collect()]).collect();
+        let commands = refresh
+            .map(Iterator::collect)
+            .into_iter()
+            .chain([install.collect()])
+            .collect();
         let needs_root = manager.as_root && !is_root && !by_sudo;
-        Some(Self { commands, path: path.to_owned(), needs_root, side_effects: manager.side_effects })
+        Some(Self {
+            commands,
+            path: path.to_owned(),
+            needs_root,
+            side_effects: manager.side_effects,
+        })
     }
 
     /// Runs the commands. Their output goes to standard error, because standard output is for reports.
     fn run(&self) -> Result<()> {
         for words in &self.commands {
             let failed = |why: String| {
-                Error::new(ExitStatus::Unavailable, format!("`{}` failed", words.join(" ")))
-                    .because(anyhow::Error::msg(why))
+                Error::new(
+                    ExitStatus::Unavailable,
+                    format!("`{}` failed", words.join(" ")),
+                )
+                .because(anyhow::Error::msg(why))
             };
             let run = || {
-                let (program, arguments) = words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
+                let (program, arguments) =
+                    words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
                 let mut command = Command::new(program);
                 command.args(arguments).env("PATH", &self.path);
                 if !io::stdin().is_terminal() {
                     // Nobody is there to answer a package's prompts.
-                    command.env("DEBIAN_FRONTEND", "noninteractive").stdin(Stdio::null());
+                    command
+                        .env("DEBIAN_FRONTEND", "noninteractive")
+                        .stdin(Stdio::null());
                 }
-                command.stdout(io::stderr().as_fd().try_clone_to_owned()?).status()
+                command
+                    .stdout(io::stderr().as_fd().try_clone_to_owned()?)
+                    .status()
             };
             let status = run().map_err(|error| failed(error.to_string()))?;
             if !status.success() {
@@ -149,7 +175,12 @@ pub fn ensure<T>(
     agree: impl FnOnce(&Installation) -> Result<bool>,
 ) -> Result<T> {
     let path = env::var_os("PATH").unwrap_or_default();
-    ensure_with(Installation::with(&path, Uid::effective().is_root(), packages), packages, find, agree)
+    ensure_with(
+        Installation::with(&path, Uid::effective().is_root(), packages),
+        packages,
+        find,
+        agree,
+    )
 }
 
 fn ensure_with<T>(
@@ -172,11 +203,16 @@ fn ensure_with<T>(
     if !agree(&installation)? {
         return Err(error
             .hint(format!("install them: {installation}"))
-            .hint(format!("set {PERMISSION}=1 to let whizbang run these commands")));
+            .hint(format!(
+                "set {PERMISSION}=1 to let whizbang run these commands"
+            )));
     }
     installation.run()?;
     find()?.ok_or_else(|| {
-        Error::new(ExitStatus::Unavailable, format!("{missing}, although `{installation}` succeeded"))
+        Error::new(
+            ExitStatus::Unavailable,
+            format!("{missing}, although `{installation}` succeeded"),
+        )
     })
 }
 
@@ -212,8 +248,11 @@ mod tests {
 
         fn program(&self, name: &str, does: &str) {
             let file = self.0.path().join(name);
-            fs::write(&file, format!("#!/bin/sh\necho \"{name} $*\" >> \"${{0%/*}}/called\"\n{does}\n"))
-                .unwrap();
+            fs::write(
+                &file,
+                format!("#!/bin/sh\necho \"{name} $*\" >> \"${{0%/*}}/called\"\n{does}\n"),
+            )
+            .unwrap();
             fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
         }
 
@@ -233,9 +272,17 @@ mod tests {
     #[test]
     fn each_package_manager_installs_as_whoever_may_use_it() {
         for (manager, is_root, called) in [
-            ("apt-get", true, "apt-get update\napt-get install -y --no-install-recommends postgresql\n"),
+            (
+                "apt-get",
+                true,
+                "apt-get update\napt-get install -y --no-install-recommends postgresql\n",
+            ),
             ("dnf", true, "dnf install -y postgresql-server\n"),
-            ("dnf", false, "sudo dnf install -y postgresql-server\ndnf install -y postgresql-server\n"),
+            (
+                "dnf",
+                false,
+                "sudo dnf install -y postgresql-server\ndnf install -y postgresql-server\n",
+            ),
             ("apk", true, "apk add --update-cache postgresql\n"),
             ("brew", false, "brew install postgresql@18\n"),
         ] {
@@ -252,16 +299,22 @@ mod tests {
     fn nothing_runs_without_a_yes_and_the_error_has_the_command() {
         let machine = Machine::with(&["sudo", "apt-get"]);
         let error = machine.ensure(false, false).unwrap_err();
-        assert_eq!((error.status(), machine.called().as_str()), (ExitStatus::Unavailable, ""));
-        let command = "sudo apt-get update && sudo apt-get install -y --no-install-recommends postgresql";
+        assert_eq!(
+            (error.status(), machine.called().as_str()),
+            (ExitStatus::Unavailable, "")
+        );
+        let command =
+            "sudo apt-get update && sudo apt-get install -y --no-install-recommends postgresql";
         assert!(error.hints()[0].ends_with(command), "{:?}", error.hints());
         assert!(error.hints()[1].contains("WHIZBANG_INSTALL_POSTGRES=1"));
     }
 
     #[test]
     fn a_package_manager_that_this_user_cannot_run_is_left_alone() {
-        for (manager, is_root, hint) in [("apk", false, "as root: apk add"), ("brew", true, "PostgreSQL 14")]
-        {
+        for (manager, is_root, hint) in [
+            ("apk", false, "as root: apk add"),
+            ("brew", true, "PostgreSQL 14"),
+        ] {
             let machine = Machine::with(&[manager]);
             let error = machine.ensure(is_root, true).unwrap_err();
             assert!(error.hints()[0].contains(hint), "{:?}", error.hints());
@@ -274,7 +327,10 @@ mod tests {
         let machine = Machine::with(&[]);
         machine.program("apt-get", "exit 100");
         let error = machine.ensure(true, true).unwrap_err();
-        assert!(error.with_causes().starts_with("`apt-get update` failed"), "{error}");
+        assert!(
+            error.with_causes().starts_with("`apt-get update` failed"),
+            "{error}"
+        );
         assert_eq!(machine.called(), "apt-get update\n");
 
         let machine = Machine::with(&[]);

@@ -35,7 +35,11 @@ impl DemoPaths {
         let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
         let chosen = env.var("WHIZBANG_DEMO_DIR").is_some();
         let reached = chosen || Account::for_server()?.can_reach(&config_folder);
-        let folder = if reached { config_folder } else { PathBuf::from(FOLDER_FOR_ROOT) };
+        let folder = if reached {
+            config_folder
+        } else {
+            PathBuf::from(FOLDER_FOR_ROOT)
+        };
         Ok(Self { config, folder })
     }
 
@@ -50,7 +54,12 @@ impl DemoPaths {
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
             .and_then(|()| {
-                fs::File::options().create(true).truncate(true).write(true).mode(0o600).open(&partial)
+                fs::File::options()
+                    .create(true)
+                    .truncate(true)
+                    .write(true)
+                    .mode(0o600)
+                    .open(&partial)
             })
             .and_then(|mut file| file.write_all(text.as_bytes()))
             .and_then(|()| fs::rename(&partial, &self.config))
@@ -64,8 +73,8 @@ impl DemoPaths {
 
     /// Deletes the server's files, and leaves anything else in the folder.
     pub fn delete_data(&self) -> Result<()> {
-        let files =
-            ["server.log", "password", "start.lock"].map(|name| fs::remove_file(self.folder.join(name)));
+        let files = ["server.log", "password", "start.lock"]
+            .map(|name| fs::remove_file(self.folder.join(name)));
         files
             .into_iter()
             .chain([fs::remove_dir_all(self.folder.join("data"))])
@@ -77,13 +86,22 @@ impl DemoPaths {
     }
 
     fn failure(&self, error: std::io::Error) -> Error {
-        Error::new(ExitStatus::Failed, format!("cannot use the directory {}", self.folder.display()))
-            .because(error)
+        Error::new(
+            ExitStatus::Failed,
+            format!("cannot use the directory {}", self.folder.display()),
+        )
+        .because(error)
     }
 }
 
 fn absent_is_fine(result: std::io::Result<()>) -> std::io::Result<()> {
-    result.or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
+    result.or_else(|error| {
+        if error.kind() == ErrorKind::NotFound {
+            Ok(())
+        } else {
+            Err(error)
+        }
+    })
 }
 
 #[cfg(test)]
@@ -105,9 +123,15 @@ mod tests {
         fs::create_dir_all(folder.join("data/base")).unwrap();
         fs::write(folder.join("server.log"), "").unwrap();
         fs::write(folder.join("notes.txt"), "mine").unwrap();
-        let place = DemoPaths { config: folder.join("config.toml"), folder: folder.clone() };
+        let place = DemoPaths {
+            config: folder.join("config.toml"),
+            folder: folder.clone(),
+        };
         place.delete_data().unwrap();
-        let left: Vec<_> = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().file_name()).collect();
+        let left: Vec<_> = fs::read_dir(&folder)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name())
+            .collect();
         assert_eq!(left, ["notes.txt"]);
         fs::remove_file(folder.join("notes.txt")).unwrap();
         place.delete_data().unwrap();

@@ -36,7 +36,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Short timeouts and leases keep the worker from waiting on a user's locks or holding unfinished rows.
-const LIMITS: &str = "SET search_path = orders; SET lock_timeout = '1s'; SET statement_timeout = '5s'";
+const LIMITS: &str =
+    "SET search_path = orders; SET lock_timeout = '1s'; SET statement_timeout = '5s'";
 const LEASE: Duration = Duration::from_secs(10);
 
 /// Message counts by outcome.
@@ -62,7 +63,8 @@ struct ClaimedRow {
 
 impl ClaimedRow {
     fn reason(&self) -> FailureReason {
-        self.reason.map_or(FailureReason::UNKNOWN, FailureReason::from_i32)
+        self.reason
+            .map_or(FailureReason::UNKNOWN, FailureReason::from_i32)
     }
 }
 
@@ -110,20 +112,28 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
     };
     match timeout(until.most() + PATIENCE, working).await {
         Ok(ended) => ended.map(|()| tally),
-        Err(_) => Err(Error::new(ExitStatus::Failed, "the demo server is not responding")),
+        Err(_) => Err(Error::new(
+            ExitStatus::Failed,
+            "the demo server is not responding",
+        )),
     }
 }
 
 async fn instances(server: &Server) -> Result<Vec<Worker>> {
     let mut workers = Vec::new();
     let mut connection = connect(server).await?;
-    let registered: Vec<Uuid> = sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
-        .fetch_all(&mut connection)
-        .await
-        .map_err(failure)?;
+    let registered: Vec<Uuid> =
+        sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
+            .fetch_all(&mut connection)
+            .await
+            .map_err(failure)?;
     for instance in registered {
-        let mut worker =
-            Worker::new(connect(server).await?, instance, Shape::NEWEST, "orders-1.42.0+8c1f2e7");
+        let mut worker = Worker::new(
+            connect(server).await?,
+            instance,
+            Shape::NEWEST,
+            "orders-1.42.0+8c1f2e7",
+        );
         (worker.lease, worker.most, worker.run_length) = (LEASE, BATCH_SIZE, BATCH_SIZE);
         workers.push(worker);
     }
@@ -133,12 +143,19 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
 async fn connect(server: &Server) -> Result<PgConnection> {
     let mut connection = incident::connect(server, DATABASE).await?;
     debug_assert!(LIMITS.contains(SCHEMA));
-    sqlx::raw_sql(LIMITS).execute(&mut connection).await.map_err(failure)?;
+    sqlx::raw_sql(LIMITS)
+        .execute(&mut connection)
+        .await
+        .map_err(failure)?;
     Ok(connection)
 }
 
 /// Recovers the dead letters that are due, then claims and finishes one batch from each table.
-async fn round(worker: &mut Worker, ended: &impl Fn() -> bool, tally: &mut Tally) -> sqlx::Result<()> {
+async fn round(
+    worker: &mut Worker,
+    ended: &impl Fn() -> bool,
+    tally: &mut Tally,
+) -> sqlx::Result<()> {
     worker.recover_due(BATCH_SIZE).await?;
     for table in WorkTable::ALL {
         if ended() {
@@ -152,7 +169,12 @@ async fn round(worker: &mut Worker, ended: &impl Fn() -> bool, tally: &mut Tally
     Ok(())
 }
 
-async fn finish(worker: &mut Worker, table: WorkTable, ids: &[Uuid], tally: &mut Tally) -> sqlx::Result<()> {
+async fn finish(
+    worker: &mut Worker,
+    table: WorkTable,
+    ids: &[Uuid],
+    tally: &mut Tally,
+) -> sqlx::Result<()> {
     let claimed: Vec<ClaimedRow> = sqlx::query_as(include_str!("sql/claimed.sql"))
         .bind(ids)
         .bind(table.wh_name())
@@ -163,12 +185,17 @@ async fn finish(worker: &mut Worker, table: WorkTable, ids: &[Uuid], tally: &mut
     for message in claimed {
         match &message.error {
             error if given_up.contains(&message.id) => {
-                let why = format!("MaxAttemptsExceeded: {}", error.as_deref().unwrap_or_default());
+                let why = format!(
+                    "MaxAttemptsExceeded: {}",
+                    error.as_deref().unwrap_or_default()
+                );
                 let moved = worker.dead_letter(table, message.id, Some(&why)).await?;
                 tally.dead_lettered += i64::from(moved.is_some());
             }
             Some(error) if !TRANSIENT.contains(&message.reason()) => {
-                worker.fail(table, message.id, message.reason().as_i32(), error).await?;
+                worker
+                    .fail(table, message.id, message.reason().as_i32(), error)
+                    .await?;
                 tally.failed += 1;
             }
             _ => good.push(message),
@@ -191,7 +218,13 @@ fn is_busy(error: &sqlx::Error) -> bool {
 }
 
 fn failure(error: sqlx::Error) -> Error {
-    Error::new(ExitStatus::Failed, "the worker cannot process the demo's messages")
-        .because(error)
-        .hint(format!("recreate the incident with {}", command!("demo start --fresh")))
+    Error::new(
+        ExitStatus::Failed,
+        "the worker cannot process the demo's messages",
+    )
+    .because(error)
+    .hint(format!(
+        "recreate the incident with {}",
+        command!("demo start --fresh")
+    ))
 }

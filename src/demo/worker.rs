@@ -59,7 +59,15 @@ impl Worker {
     /// `instance` must already be registered.
     pub fn new(connection: PgConnection, instance: Uuid, shape: Shape, generation: &str) -> Self {
         let (lease, generation) = (Duration::from_secs(300), generation.to_owned());
-        Self { connection, instance, shape, lease, generation, run_length: 1, most: i32::MAX }
+        Self {
+            connection,
+            instance,
+            shape,
+            lease,
+            generation,
+            run_length: 1,
+            most: i32::MAX,
+        }
     }
 
     pub fn instance(&self) -> Uuid {
@@ -126,7 +134,13 @@ impl Worker {
     }
 
     /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.
-    pub async fn fail(&mut self, table: WorkTable, id: Uuid, reason: i32, error: &str) -> Result<()> {
+    pub async fn fail(
+        &mut self,
+        table: WorkTable,
+        id: Uuid,
+        reason: i32,
+        error: &str,
+    ) -> Result<()> {
         let sql = match table {
             WorkTable::Outbox => "SELECT process_outbox_failures($1, now())",
             WorkTable::Inbox => "SELECT process_inbox_failures($1, now())",
@@ -137,7 +151,11 @@ impl Worker {
             "MessageId": id, "EventWorkId": id, "CompletedStatus": 1, "Error": error,
             "FailureReason": reason, "Reason": reason,
         }]);
-        sqlx::query(sql).bind(report).execute(&mut self.connection).await.map(drop)
+        sqlx::query(sql)
+            .bind(report)
+            .execute(&mut self.connection)
+            .await
+            .map(drop)
     }
 
     /// Completes rows and returns those that this worker still held.
@@ -175,7 +193,11 @@ impl Worker {
                  RETURNING event_work_id"
             }
         };
-        sqlx::query_scalar(sql).bind(ids).bind(self.instance).fetch_all(&mut self.connection).await
+        sqlx::query_scalar(sql)
+            .bind(ids)
+            .bind(self.instance)
+            .fetch_all(&mut self.connection)
+            .await
     }
 
     /// Moves a row to the dead letters, as if it had reached the cap. Returns `None` if the row is gone.
@@ -216,12 +238,20 @@ impl Worker {
                 "SELECT event_work_id FROM wh_perspective_events WHERE event_work_id = ANY ($1) AND attempts > $2"
             }
         };
-        sqlx::query_scalar(sql).bind(ids).bind(CAP).fetch_all(&mut self.connection).await
+        sqlx::query_scalar(sql)
+            .bind(ids)
+            .bind(CAP)
+            .fetch_all(&mut self.connection)
+            .await
     }
 
     /// Runs the service's recovery. Returns each due dead letter and whether its message was restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
-        let sql = if self.shape >= Shape::E { RECOVER_FROM_E_ON } else { "SELECT recover_dead_letter($1)" };
+        let sql = if self.shape >= Shape::E {
+            RECOVER_FROM_E_ON
+        } else {
+            "SELECT recover_dead_letter($1)"
+        };
         let due: Vec<Uuid> =
             sqlx::query_scalar("SELECT dead_letter_id FROM fetch_dead_letters_due(now(), $1)")
                 .bind(limit)
@@ -229,12 +259,16 @@ impl Worker {
                 .await?;
         let mut recovered = Vec::new();
         for id in due {
-            let answer: Option<bool> =
-                sqlx::query_scalar(sql).bind(id).fetch_one(&mut self.connection).await?;
+            let answer: Option<bool> = sqlx::query_scalar(sql)
+                .bind(id)
+                .fetch_one(&mut self.connection)
+                .await?;
             recovered.push((id, answer == Some(true)));
         }
         if self.shape >= Shape::D {
-            sqlx::query("SELECT ring_doorbells()").execute(&mut self.connection).await?;
+            sqlx::query("SELECT ring_doorbells()")
+                .execute(&mut self.connection)
+                .await?;
         }
         Ok(recovered)
     }

@@ -52,11 +52,19 @@ pub enum Event {
 
 impl Alert {
     pub fn new(source: &'static str, subject: String) -> Self {
-        Self { source, subject, ..Self::default() }
+        Self {
+            source,
+            subject,
+            ..Self::default()
+        }
     }
 
     pub fn state(&self) -> State {
-        self.problems.iter().map(|problem| problem.state).max().unwrap_or_default()
+        self.problems
+            .iter()
+            .map(|problem| problem.state)
+            .max()
+            .unwrap_or_default()
     }
 
     /// Decides whether to post, and returns what to remember afterwards.
@@ -82,14 +90,24 @@ impl Alert {
         let remembered = |problem: &Problem| {
             let (state, count) = match posted(problem) {
                 // An unknown result is no improvement.
-                Some((state, count)) if problem.state == State::Unknown => (state.max(problem.state), count),
+                Some((state, count)) if problem.state == State::Unknown => {
+                    (state.max(problem.state), count)
+                }
                 // Small changes don't move the baseline, so that slow growth is noticed eventually.
-                Some((_, count)) if event.is_none() && problem.count > count / 2 => (problem.state, count),
+                Some((_, count)) if event.is_none() && problem.count > count / 2 => {
+                    (problem.state, count)
+                }
                 _ => (problem.state, problem.count),
             };
             Some((problem.key.clone()?, (state.word().to_owned(), count)))
         };
-        (event, Posted { problems: self.problems.iter().filter_map(remembered).collect(), not_before: None })
+        (
+            event,
+            Posted {
+                problems: self.problems.iter().filter_map(remembered).collect(),
+                not_before: None,
+            },
+        )
     }
 
     pub fn redact(&mut self, redactor: &Redactor) {
@@ -98,7 +116,11 @@ impl Alert {
             .iter_mut()
             .flat_map(|problem| [&mut problem.text].into_iter().chain(&mut problem.command));
         let tenants = self.tenants.iter_mut().map(|(name, _)| name);
-        for text in problems.chain(tenants).chain(&mut self.notes).chain([&mut self.subject]) {
+        for text in problems
+            .chain(tenants)
+            .chain(&mut self.notes)
+            .chain([&mut self.subject])
+        {
             *text = redactor.redact_text(text);
         }
     }
@@ -124,7 +146,10 @@ mod tests {
             (&[("a", Critical, 9)], Some(Event::Worse)),
             (&[("a", Critical, 4)], None),
             (&[("a", Critical, 9)], Some(Event::Worse)),
-            (&[("a", Critical, 20), ("b", Warning, 0)], Some(Event::Worse)),
+            (
+                &[("a", Critical, 20), ("b", Warning, 0)],
+                Some(Event::Worse),
+            ),
             (&[("b", Warning, 0)], None),
             (&[], Some(Event::Resolved)),
             (&[], None),
@@ -138,8 +163,11 @@ mod tests {
                 text: String::new(),
                 command: None,
             };
-            let (event, next) =
-                Alert { problems: found.iter().map(problem).collect(), ..Alert::default() }.news(&posted);
+            let (event, next) = Alert {
+                problems: found.iter().map(problem).collect(),
+                ..Alert::default()
+            }
+            .news(&posted);
             assert_eq!(event, expected, "run {number}");
             posted = next;
         }

@@ -27,7 +27,9 @@ pub enum Break {
     Hash,
     #[error("its body is not JSON")]
     Body,
-    #[error("the chain head doesn't match the last record, so records were removed, added or replaced")]
+    #[error(
+        "the chain head doesn't match the last record, so records were removed, added or replaced"
+    )]
     Head,
 }
 
@@ -53,14 +55,20 @@ pub struct Chain {
 
 impl Default for Chain {
     fn default() -> Self {
-        Self { sequence: 0, hash: Sha256::digest(GENESIS).to_vec() }
+        Self {
+            sequence: 0,
+            hash: Sha256::digest(GENESIS).to_vec(),
+        }
     }
 }
 
 impl Chain {
     /// Resumes verification after record `sequence`, which has this hash.
     pub fn after(sequence: i64, hash: &[u8]) -> Self {
-        Self { sequence, hash: hash.to_vec() }
+        Self {
+            sequence,
+            hash: hash.to_vec(),
+        }
     }
 
     /// The last verified record, or 0 before the first.
@@ -112,7 +120,11 @@ mod tests {
         let mut previous = Sha256::digest(GENESIS).to_vec();
         let mut records = Vec::new();
         for (sequence, body) in (1..).zip(bodies) {
-            let text = [previous.as_slice(), format!("{sequence}\n{body}").as_bytes()].concat();
+            let text = [
+                previous.as_slice(),
+                format!("{sequence}\n{body}").as_bytes(),
+            ]
+            .concat();
             let hash = Sha256::digest(text).to_vec();
             records.push((sequence, body.clone(), previous, hash.clone()));
             previous = hash;
@@ -120,17 +132,29 @@ mod tests {
         records
     }
 
-    fn follow(records: &[(i64, String, Vec<u8>, Vec<u8>)], end: (i64, &[u8])) -> Result<(), (i64, Break)> {
+    fn follow(
+        records: &[(i64, String, Vec<u8>, Vec<u8>)],
+        end: (i64, &[u8]),
+    ) -> Result<(), (i64, Break)> {
         let mut chain = Chain::default();
         for (sequence, body, previous_hash, hash) in records {
-            chain.follow(&Link { sequence: *sequence, body, previous_hash, hash })?;
+            chain.follow(&Link {
+                sequence: *sequence,
+                body,
+                previous_hash,
+                hash,
+            })?;
         }
         chain.finish(end.0, end.1)
     }
 
     fn bodies() -> impl Strategy<Value = Vec<String>> {
-        prop::collection::vec("[a-z]{0,8}", 1..12)
-            .prop_map(|words| words.into_iter().map(|word| format!("{{\"a\":\"{word}\"}}")).collect())
+        prop::collection::vec("[a-z]{0,8}", 1..12).prop_map(|words| {
+            words
+                .into_iter()
+                .map(|word| format!("{{\"a\":\"{word}\"}}"))
+                .collect()
+        })
     }
 
     #[test]

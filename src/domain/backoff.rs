@@ -43,13 +43,19 @@ pub enum Wait {
 /// No column holds the time of the failure, so it is worked out backwards from the rule; a time that an operator
 /// set within the same few minutes cannot be told apart from a back-off.
 pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now: Instant) -> Wait {
-    let Some(scheduled_for) = scheduled_for.filter(|time| *time > now) else { return Wait::Due };
+    let Some(scheduled_for) = scheduled_for.filter(|time| *time > now) else {
+        return Wait::Due;
+    };
     if scheduled_for == Instant::Infinity {
         return Wait::Parked;
     }
     let delay = delay(attempts);
     let failed_at = scheduled_for.saturating_sub(delay);
-    if failed && failed_at <= now { Wait::BackOff { delay, failed_at } } else { Wait::Planned }
+    if failed && failed_at <= now {
+        Wait::BackOff { delay, failed_at }
+    } else {
+        Wait::Planned
+    }
 }
 
 impl Wait {
@@ -110,7 +116,9 @@ pub fn dies_in(
         .map(|count| delay(count).as_secs())
         .sum();
     let settled = u64::try_from(last - next.max(SETTLED_AT) + 1).unwrap_or_default();
-    Some(wait.saturating_add(Duration::from_secs(growing + settled * BASE_SECONDS * MAX_FACTOR)))
+    Some(wait.saturating_add(Duration::from_secs(
+        growing + settled * BASE_SECONDS * MAX_FACTOR,
+    )))
 }
 
 /// The counter after the last try that still runs and fails.
@@ -150,21 +158,34 @@ mod tests {
         assert_eq!(left(WorkTable::Inbox, 9), 1);
         assert_eq!(left(WorkTable::Inbox, 10), 0);
         assert_eq!(left(WorkTable::Inbox, 4_000), 0);
-        assert_eq!(tries_left(WorkTable::Perspective, Counter::Failures, 10, 10), 1);
+        assert_eq!(
+            tries_left(WorkTable::Perspective, Counter::Failures, 10, 10),
+            1
+        );
     }
 
     #[test]
     fn death_comes_after_the_remaining_delays() {
-        let dies = |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
+        let dies =
+            |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
         // At the cap, the next claim dead-letters the row as soon as it is due.
         assert_eq!(dies(WorkTable::Inbox, 10, None), Some(secs(0)));
-        assert_eq!(dies(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))), Some(secs(100)));
+        assert_eq!(
+            dies(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))),
+            Some(secs(100))
+        );
         // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
         assert_eq!(dies(WorkTable::Inbox, 9, None), Some(secs(300)));
         assert_eq!(dies(WorkTable::Outbox, 9, None), Some(secs(0)));
         // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five minutes each.
-        assert_eq!(dies(WorkTable::Outbox, 0, None), Some(secs(60 + 120 + 240 + 6 * 300)));
-        assert_eq!(dies(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))), Some(secs(2_220)));
+        assert_eq!(
+            dies(WorkTable::Outbox, 0, None),
+            Some(secs(60 + 120 + 240 + 6 * 300))
+        );
+        assert_eq!(
+            dies(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))),
+            Some(secs(2_220))
+        );
         assert_eq!(dies(WorkTable::Outbox, 3, Some(Instant::Infinity)), None);
     }
 
@@ -177,8 +198,17 @@ mod tests {
         assert_eq!(explain(2, true, at(121), NOW), Wait::Planned);
         assert_eq!(explain(0, false, at(10), NOW), Wait::Planned);
         let wait = explain(4, true, at(180), NOW);
-        assert_eq!(wait, Wait::BackOff { delay: secs(300), failed_at: NOW.saturating_sub(secs(120)) });
-        assert_eq!(wait.sentence(4, NOW), "backing off for 5m after attempt 4 failed 2m ago");
+        assert_eq!(
+            wait,
+            Wait::BackOff {
+                delay: secs(300),
+                failed_at: NOW.saturating_sub(secs(120))
+            }
+        );
+        assert_eq!(
+            wait.sentence(4, NOW),
+            "backing off for 5m after attempt 4 failed 2m ago"
+        );
     }
 
     proptest! {

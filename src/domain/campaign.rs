@@ -100,18 +100,28 @@ impl Cohort {
         let Some(campaign) = campaign else {
             return "held; the service will retry a sample when a new build starts".to_owned();
         };
-        let Campaign { probes, succeeded, failed, wave, .. } = campaign;
+        let Campaign {
+            probes,
+            succeeded,
+            failed,
+            wave,
+            ..
+        } = campaign;
         let counted = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
         match campaign.verdict {
             CampaignVerdict::Pending => format!("retrying a sample: {counted} so far"),
             CampaignVerdict::Pass if *held > 0 => {
-                format!("{counted}; the service is releasing the rest in waves (now on wave {wave})")
+                format!(
+                    "{counted}; the service is releasing the rest in waves (now on wave {wave})"
+                )
             }
             CampaignVerdict::Pass => format!("{counted}; none are still held"),
             CampaignVerdict::Fail | CampaignVerdict::Mixed if *held > 0 => {
                 format!("{counted}; the rest stay held until an operator acts")
             }
-            CampaignVerdict::Fail | CampaignVerdict::Mixed => format!("{counted}; none are still held"),
+            CampaignVerdict::Fail | CampaignVerdict::Mixed => {
+                format!("{counted}; none are still held")
+            }
             CampaignVerdict::Unknown(number) => format!("{counted}; unknown verdict {number}"),
         }
     }

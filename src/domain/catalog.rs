@@ -26,16 +26,27 @@ pub struct Declaration {
 
 impl Declaration {
     const fn new(path: &'static str, effect: Effect) -> Self {
-        Self { path, effect, fleet_report: None, can_be_requested: false }
+        Self {
+            path,
+            effect,
+            fleet_report: None,
+            can_be_requested: false,
+        }
     }
 
     const fn merges(self, report: &'static str) -> Self {
-        Self { fleet_report: Some(report), ..self }
+        Self {
+            fleet_report: Some(report),
+            ..self
+        }
     }
 
     /// Mark a command like this only if it opens no file other than an id list, and starts no program but a saga's.
     const fn or_requests(self) -> Self {
-        Self { can_be_requested: true, ..self }
+        Self {
+            can_be_requested: true,
+            ..self
+        }
     }
 }
 
@@ -174,14 +185,26 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             answers("config check"),
         ],
     ),
-    ("Others", &[local("completions"), local("man"), local("demo"), local("help")]),
+    (
+        "Others",
+        &[
+            local("completions"),
+            local("man"),
+            local("demo"),
+            local("help"),
+        ],
+    ),
 ];
 
 /// The command that a line begins with. The line excludes whizbang's name.
 pub fn find(line: &str) -> Option<&'static Declaration> {
-    TOPICS.iter().flat_map(|(_, commands)| *commands).find(|command| {
-        line.strip_prefix(command.path).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
-    })
+    TOPICS
+        .iter()
+        .flat_map(|(_, commands)| *commands)
+        .find(|command| {
+            line.strip_prefix(command.path)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+        })
 }
 
 /// The effect of a command line. An empty line is the overview, which reads.

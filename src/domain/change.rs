@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 /// What an operation does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray,
+)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Action {
     /// Moves a work row to the dead letters.
@@ -171,17 +173,29 @@ pub struct Objection {
 impl Objection {
     /// An objection that nothing overrides.
     pub fn new(code: &'static str, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), flag: None, ask: false, lapses_with: None }
+        Self {
+            code,
+            message: message.into(),
+            flag: None,
+            ask: false,
+            lapses_with: None,
+        }
     }
 
     /// An objection that `flag` overrides, and nothing else.
     pub fn unless(flag: &'static str, code: &'static str, message: impl Into<String>) -> Self {
-        Self { flag: Some(flag), ..Self::new(code, message) }
+        Self {
+            flag: Some(flag),
+            ..Self::new(code, message)
+        }
     }
 
     #[must_use]
     pub fn lapsing_with(self, dead_letter: Uuid) -> Self {
-        Self { lapses_with: Some(dead_letter), ..self }
+        Self {
+            lapses_with: Some(dead_letter),
+            ..self
+        }
     }
 
     /// Whether none of the given flags overrides it.
@@ -191,7 +205,10 @@ impl Objection {
 
     /// An objection that `flag` overrides, or a yes at the prompt.
     pub fn ask(flag: &'static str, code: &'static str, message: impl Into<String>) -> Self {
-        Self { ask: true, ..Self::unless(flag, code, message) }
+        Self {
+            ask: true,
+            ..Self::unless(flag, code, message)
+        }
     }
 }
 
@@ -227,8 +244,22 @@ pub struct Planned<F> {
 
 impl<F> Planned<F> {
     pub fn map_facts<G>(self, change: impl FnOnce(F) -> G) -> Planned<G> {
-        let Self { named, target, objections, warnings, effect, facts } = self;
-        Planned { named, target, objections, warnings, effect, facts: facts.map(change) }
+        let Self {
+            named,
+            target,
+            objections,
+            warnings,
+            effect,
+            facts,
+        } = self;
+        Planned {
+            named,
+            target,
+            objections,
+            warnings,
+            effect,
+            facts: facts.map(change),
+        }
     }
 
     pub fn dead_letter_id(&self) -> Option<Uuid> {
@@ -248,7 +279,10 @@ impl<F> Planned<F> {
     /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its problem.
     pub fn unreadable(named: Uuid, target: Target, why: &str) -> Self {
         let objection = Objection::new("unreadable", format!("the row could not be read: {why}"));
-        Self { target: Some(target), ..Self::no_row(named, objection) }
+        Self {
+            target: Some(target),
+            ..Self::no_row(named, objection)
+        }
     }
 
     fn no_row(named: Uuid, objection: Objection) -> Self {
@@ -263,13 +297,23 @@ impl<F> Planned<F> {
     }
 
     /// The objections that none of the given flags overrides.
-    pub fn standing<'a>(&'a self, overrides: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
-        self.objections.iter().filter(|objection| objection.stands(overrides))
+    pub fn standing<'a>(
+        &'a self,
+        overrides: &'a [&'static str],
+    ) -> impl Iterator<Item = &'a Objection> {
+        self.objections
+            .iter()
+            .filter(|objection| objection.stands(overrides))
     }
 
     /// The objections that a given flag overrides.
-    pub fn overridden<'a>(&'a self, overrides: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
-        self.objections.iter().filter(|objection| !objection.stands(overrides))
+    pub fn overridden<'a>(
+        &'a self,
+        overrides: &'a [&'static str],
+    ) -> impl Iterator<Item = &'a Objection> {
+        self.objections
+            .iter()
+            .filter(|objection| !objection.stands(overrides))
     }
 
     /// The objections to report.
@@ -330,7 +374,15 @@ impl Outcome {
     /// The outcome of an item that is not a row.
     pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
         let (named, message) = (named.into(), message.into());
-        Self { named, target: None, result, code: None, message, warnings: Vec::new(), after: Value::Null }
+        Self {
+            named,
+            target: None,
+            result,
+            code: None,
+            message,
+            warnings: Vec::new(),
+            after: Value::Null,
+        }
     }
 }
 
@@ -346,7 +398,12 @@ pub struct Tally {
 
 impl Tally {
     pub fn of(outcomes: &[Outcome]) -> Self {
-        let count = |result| outcomes.iter().filter(|outcome| outcome.result == result).count() as u64;
+        let count = |result| {
+            outcomes
+                .iter()
+                .filter(|outcome| outcome.result == result)
+                .count() as u64
+        };
         Self {
             done: count(ItemResult::Done),
             skipped: count(ItemResult::Skipped),

@@ -18,13 +18,23 @@ pub struct Conclusion {
 
 impl From<ExitStatus> for Conclusion {
     fn from(status: ExitStatus) -> Self {
-        Self { status, made: None, previewed: None, alert: None }
+        Self {
+            status,
+            made: None,
+            previewed: None,
+            alert: None,
+        }
     }
 }
 
 impl From<Previewed> for Conclusion {
     fn from(previewed: Previewed) -> Self {
-        Self { status: ExitStatus::Ok, made: None, previewed: Some(previewed), alert: None }
+        Self {
+            status: ExitStatus::Ok,
+            made: None,
+            previewed: Some(previewed),
+            alert: None,
+        }
     }
 }
 
@@ -36,7 +46,10 @@ impl Conclusion {
 
     #[must_use]
     pub fn with_alert(self, alert: Alert) -> Self {
-        Self { alert: Some(Box::new(alert)), ..self }
+        Self {
+            alert: Some(Box::new(alert)),
+            ..self
+        }
     }
 }
 
@@ -55,11 +68,22 @@ pub struct Previewed {
 
 impl Previewed {
     /// The service does not have what the command is about.
-    pub const NOT_HERE: Self = Self { unknown: 1, ..Self::ready(0) };
+    pub const NOT_HERE: Self = Self {
+        unknown: 1,
+        ..Self::ready(0)
+    };
     /// The service has it, but would leave it alone.
-    pub const SKIPPED: Self = Self { skipped: 1, ..Self::ready(0) };
+    pub const SKIPPED: Self = Self {
+        skipped: 1,
+        ..Self::ready(0)
+    };
 
     pub const fn ready(ready: u64) -> Self {
-        Self { ready, skipped: 0, unknown: 0, last_change: None }
+        Self {
+            ready,
+            skipped: 0,
+            unknown: 0,
+            last_change: None,
+        }
     }
 }

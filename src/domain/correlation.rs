@@ -24,7 +24,10 @@ impl Correlation {
         let mut url = template.to_owned();
         for (placeholder, is_trace) in Self::PLACEHOLDERS.into_iter().zip([true, false]) {
             if url.contains(placeholder) {
-                let id = &found.iter().find(|correlation| correlation.is_trace == is_trace)?.id;
+                let id = &found
+                    .iter()
+                    .find(|correlation| correlation.is_trace == is_trace)?
+                    .id;
                 url = url.replace(placeholder, &id.bytes().map(encoded).collect::<String>());
             }
         }
@@ -36,7 +39,9 @@ impl Correlation {
         match document {
             Value::Array(items) => items.iter().flat_map(Self::all_in).collect(),
             Value::Object(fields) => {
-                let own = fields.iter().filter_map(|(key, value)| Self::of_field(key, value));
+                let own = fields
+                    .iter()
+                    .filter_map(|(key, value)| Self::of_field(key, value));
                 own.chain(fields.values().flat_map(Self::all_in)).collect()
             }
             _ => Vec::new(),
@@ -45,11 +50,17 @@ impl Correlation {
 
     /// The first correlation id, else the first trace id.
     pub fn best(found: impl IntoIterator<Item = Self>) -> Option<Self> {
-        found.into_iter().min_by_key(|correlation| correlation.is_trace)
+        found
+            .into_iter()
+            .min_by_key(|correlation| correlation.is_trace)
     }
 
     pub fn name(&self) -> &'static str {
-        if self.is_trace { "trace id" } else { "correlation id" }
+        if self.is_trace {
+            "trace id"
+        } else {
+            "correlation id"
+        }
     }
 
     fn of_field(key: &str, value: &Value) -> Option<Self> {
@@ -58,7 +69,11 @@ impl Correlation {
             Value::Number(number) => number.to_string(),
             _ => return None,
         };
-        let key: String = key.to_lowercase().chars().filter(|c| c.is_alphanumeric()).collect();
+        let key: String = key
+            .to_lowercase()
+            .chars()
+            .filter(|c| c.is_alphanumeric())
+            .collect();
         let (id, is_trace) = match key.as_str() {
             "correlationid" | "xcorrelationid" => (text.as_str(), false),
             "traceparent" => (text.split('-').nth(1).filter(|id| id.len() == 32)?, true),
@@ -69,6 +84,13 @@ impl Correlation {
             return None;
         }
         let is_hex = id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
-        Some(Self { id: if is_hex { id.to_lowercase() } else { id.to_owned() }, is_trace })
+        Some(Self {
+            id: if is_hex {
+                id.to_lowercase()
+            } else {
+                id.to_owned()
+            },
+            is_trace,
+        })
     }
 }

@@ -136,12 +136,19 @@ impl Next {
     /// Whether the service will or may recover the message: at a scan, after a deploy, in a campaign, or by finishing
     /// an interrupted recovery.
     pub fn comes_back(self) -> bool {
-        matches!(self, Self::Service(_) | Self::HeldUntilDeploy | Self::HeldUntilCampaign | Self::Interrupted)
+        matches!(
+            self,
+            Self::Service(_) | Self::HeldUntilDeploy | Self::HeldUntilCampaign | Self::Interrupted
+        )
     }
 
     /// `will` or `may`, depending on how certain [`comes_back`](Self::comes_back) is.
     pub fn certainty(self) -> &'static str {
-        if matches!(self, Self::HeldUntilCampaign | Self::Interrupted) { "may" } else { "will" }
+        if matches!(self, Self::HeldUntilCampaign | Self::Interrupted) {
+            "may"
+        } else {
+            "will"
+        }
     }
 
     /// The name for scripts.

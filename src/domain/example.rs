@@ -12,7 +12,10 @@ pub struct Example {
 
 impl Example {
     pub fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), is_shared: true }
+        Self {
+            text: text.into(),
+            is_shared: true,
+        }
     }
 
     /// Adds another item to the group.
@@ -23,6 +26,10 @@ impl Example {
 
 impl fmt::Display for Example {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.is_shared { f.write_str(&self.text) } else { write!(f, "for example, {}", self.text) }
+        if self.is_shared {
+            f.write_str(&self.text)
+        } else {
+            write!(f, "for example, {}", self.text)
+        }
     }
 }

@@ -8,7 +8,9 @@ pub struct FailureReason(i32);
 
 impl<'de> serde::Deserialize<'de> for FailureReason {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+        String::deserialize(deserializer)?
+            .parse()
+            .map_err(serde::de::Error::custom)
     }
 }
 
@@ -54,7 +56,11 @@ numbered!(FailureReason, NAMES);
 
 impl FailureReason {
     /// Reasons that blame an unavailable or overloaded dependency rather than the message.
-    pub const OF_OUTAGES: [Self; 3] = [Self::THROTTLED, Self::TRANSPORT_EXCEPTION, Self::TRANSPORT_NOT_READY];
+    pub const OF_OUTAGES: [Self; 3] = [
+        Self::THROTTLED,
+        Self::TRANSPORT_EXCEPTION,
+        Self::TRANSPORT_NOT_READY,
+    ];
     /// 0: a failure that was reported without a reason.
     pub const NONE: Self = Self(0);
     pub const TRANSPORT_NOT_READY: Self = Self(1);
@@ -112,9 +118,18 @@ mod tests {
 
     #[test]
     fn names_are_read_in_kebab_pascal_and_any_case() {
-        for text in ["max-attempts-exceeded", "MaxAttemptsExceeded", "MAX_ATTEMPTS_EXCEEDED", "5", "reason-5"]
-        {
-            assert_eq!(text.parse(), Ok(FailureReason::MAX_ATTEMPTS_EXCEEDED), "{text}");
+        for text in [
+            "max-attempts-exceeded",
+            "MaxAttemptsExceeded",
+            "MAX_ATTEMPTS_EXCEEDED",
+            "5",
+            "reason-5",
+        ] {
+            assert_eq!(
+                text.parse(),
+                Ok(FailureReason::MAX_ATTEMPTS_EXCEEDED),
+                "{text}"
+            );
         }
     }
 
@@ -139,20 +154,29 @@ mod tests {
     fn the_names_are_those_of_the_documented_facts() {
         let facts = include_str!("../../docs/development/facts.md").to_lowercase();
         for (number, name) in NAMES.entries {
-            assert!(facts.contains(&format!(" {number} {}", name.replace('-', ""))), "{number} {name}");
+            assert!(
+                facts.contains(&format!(" {number} {}", name.replace('-', ""))),
+                "{number} {name}"
+            );
         }
     }
 
     #[test]
     fn an_unknown_word_lists_the_allowed_ones() {
         let error = "poison".parse::<FailureReason>().unwrap_err().to_string();
-        assert!(error.starts_with("not a failure reason; allowed: none, transport-not-ready, "), "{error}");
+        assert!(
+            error.starts_with("not a failure reason; allowed: none, transport-not-ready, "),
+            "{error}"
+        );
         assert!(error.ends_with(", unknown, or a number"), "{error}");
     }
 
     #[test]
     fn json_is_the_kebab_name() {
-        assert_eq!(serde_json::to_string(&FailureReason::LEASE_EXPIRED).unwrap(), "\"lease-expired\"");
+        assert_eq!(
+            serde_json::to_string(&FailureReason::LEASE_EXPIRED).unwrap(),
+            "\"lease-expired\""
+        );
     }
 
     proptest! {

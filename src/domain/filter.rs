@@ -79,11 +79,18 @@ impl MessageFilter {
 
     /// Whether a condition looks into error texts or bodies, which takes far longer than comparing a column.
     pub fn searches(&self) -> bool {
-        !(self.error_contains.is_empty() && self.error_matches.is_empty() && self.conditions.is_empty())
+        !(self.error_contains.is_empty()
+            && self.error_matches.is_empty()
+            && self.conditions.is_empty())
     }
 
     pub fn without_searches(&self) -> Self {
-        Self { error_contains: Vec::new(), error_matches: Vec::new(), conditions: Vec::new(), ..self.clone() }
+        Self {
+            error_contains: Vec::new(),
+            error_matches: Vec::new(),
+            conditions: Vec::new(),
+            ..self.clone()
+        }
     }
 
     /// Says how local times were interpreted. Empty until the bounds are resolved.
@@ -97,7 +104,14 @@ impl MessageFilter {
 
     /// Whether there is a condition that the database can check. It cannot check signatures and verdicts.
     pub fn narrows(&self) -> bool {
-        let Self { failure_reasons, message_types, destinations, perspectives, stream_ids, .. } = self;
+        let Self {
+            failure_reasons,
+            message_types,
+            destinations,
+            perspectives,
+            stream_ids,
+            ..
+        } = self;
         !(failure_reasons.is_empty()
             && message_types.is_empty()
             && destinations.is_empty()
@@ -155,7 +169,9 @@ impl FromStr for Attempts {
     /// `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let digits = text.trim_start_matches(['<', '>', '=']);
-        let wrong = || "expected a number, optionally preceded by >=, >, <= or <, such as `>=10`".to_owned();
+        let wrong = || {
+            "expected a number, optionally preceded by >=, >, <= or <, such as `>=10`".to_owned()
+        };
         let number: i32 = digits.trim().parse().map_err(|_| wrong())?;
         if number < 0 {
             return Err(wrong());
@@ -178,7 +194,10 @@ mod tests {
 
     #[test]
     fn attempts_are_compared_as_they_are_written() {
-        let read = |text: &str| text.parse::<Attempts>().map(|attempts| (attempts.least, attempts.most));
+        let read = |text: &str| {
+            text.parse::<Attempts>()
+                .map(|attempts| (attempts.least, attempts.most))
+        };
         assert_eq!(read("10"), Ok((Some(10), Some(10))));
         assert_eq!(read("=0"), Ok((Some(0), Some(0))));
         assert_eq!(read(">=10"), Ok((Some(10), None)));
@@ -186,7 +205,17 @@ mod tests {
         assert_eq!(read("<=3"), Ok((None, Some(3))));
         assert_eq!(read("<3"), Ok((None, Some(2))));
         assert_eq!(read(">2147483647"), Ok((Some(i32::MAX), None)));
-        for wrong in ["", ">", "=>3", "<>3", "-1", ">=-1", "3..5", "ten", "99999999999"] {
+        for wrong in [
+            "",
+            ">",
+            "=>3",
+            "<>3",
+            "-1",
+            ">=-1",
+            "3..5",
+            "ten",
+            "99999999999",
+        ] {
             assert!(read(wrong).is_err(), "{wrong}");
         }
     }

@@ -57,12 +57,18 @@ pub struct RemainingRows {
 
 /// The waiting rows behind row `id`, nearest first, without those in `away`.
 pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
-    let Some(own) = line.iter().find(|row| row.message_id == id) else { return Vec::new() };
+    let Some(own) = line.iter().find(|row| row.message_id == id) else {
+        return Vec::new();
+    };
     // Rows that share a place are claimed in the order of their ids.
     let order = |row: &QueuedRow| (row.place, row.message_id);
     let follows = |row: &&QueuedRow| row.shares_line(own) && row.waiting && order(row) > order(own);
-    let mut rows: Vec<_> =
-        line.iter().filter(follows).filter(|row| !away.contains(&row.message_id)).map(order).collect();
+    let mut rows: Vec<_> = line
+        .iter()
+        .filter(follows)
+        .filter(|row| !away.contains(&row.message_id))
+        .map(order)
+        .collect();
     rows.sort_unstable();
     rows.into_iter().map(|(_, id)| id).collect()
 }
@@ -90,7 +96,9 @@ pub fn behind(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Option<Row
         rows: followers().count() as u64,
         freed: if own.blocks { freed as u64 } else { 0 },
         blocks: own.blocks,
-        blockers: others().filter(|row| row.blocks && row.place < own.place).count() as u64,
+        blockers: others()
+            .filter(|row| row.blocks && row.place < own.place)
+            .count() as u64,
         rest: first.map(|row| RemainingRows {
             rows: rest().count() as u64,
             first: row.message_id,
@@ -117,7 +125,11 @@ mod tests {
     }
 
     fn rest(rows: u64, first: u128) -> Option<RemainingRows> {
-        Some(RemainingRows { rows, first: Uuid::from_u128(first), until: Some(Instant::Infinity) })
+        Some(RemainingRows {
+            rows,
+            first: Uuid::from_u128(first),
+            until: Some(Instant::Infinity),
+        })
     }
 
     fn of(line: &[QueuedRow], number: u128) -> RowsBehind {
@@ -127,41 +139,94 @@ mod tests {
     #[test]
     fn the_only_blocker_frees_all_that_wait() {
         let line = [row(1, true), row(2, false), row(3, false)];
-        assert_eq!(of(&line, 1), RowsBehind { rows: 2, freed: 2, blocks: true, ..RowsBehind::default() });
-        assert_eq!(of(&line, 3), RowsBehind { blockers: 1, ..RowsBehind::default() });
+        assert_eq!(
+            of(&line, 1),
+            RowsBehind {
+                rows: 2,
+                freed: 2,
+                blocks: true,
+                ..RowsBehind::default()
+            }
+        );
+        assert_eq!(
+            of(&line, 3),
+            RowsBehind {
+                blockers: 1,
+                ..RowsBehind::default()
+            }
+        );
     }
 
     #[test]
     fn rows_behind_another_blocker_stay_blocked() {
         let line = [row(1, true), row(2, false), row(3, true), row(4, false)];
-        let first = RowsBehind { rows: 3, freed: 1, blocks: true, blockers: 0, rest: rest(1, 3) };
+        let first = RowsBehind {
+            rows: 3,
+            freed: 1,
+            blocks: true,
+            blockers: 0,
+            rest: rest(1, 3),
+        };
         assert_eq!(of(&line, 1), first);
         assert_eq!(
             of(&line, 3),
-            RowsBehind { rows: 1, freed: 0, blocks: true, blockers: 1, rest: rest(1, 1) }
+            RowsBehind {
+                rows: 1,
+                freed: 0,
+                blocks: true,
+                blockers: 1,
+                rest: rest(1, 1)
+            }
         );
         let line = [row(1, true), row(2, true), row(3, true)];
-        assert_eq!(of(&line, 1).rest, rest(2, 2), "the last one waits for its own time");
+        assert_eq!(
+            of(&line, 1).rest,
+            rest(2, 2),
+            "the last one waits for its own time"
+        );
     }
 
     #[test]
     fn rows_removed_by_the_same_change_do_not_block() {
         let line = [row(1, true), row(2, true), row(3, false)];
         let away = [1, 2].map(Uuid::from_u128).into();
-        let free = RowsBehind { rows: 1, freed: 1, blocks: true, ..RowsBehind::default() };
-        assert_eq!([1, 2].map(|id| behind(&line, Uuid::from_u128(id), &away)), [Some(free); 2]);
+        let free = RowsBehind {
+            rows: 1,
+            freed: 1,
+            blocks: true,
+            ..RowsBehind::default()
+        };
+        assert_eq!(
+            [1, 2].map(|id| behind(&line, Uuid::from_u128(id), &away)),
+            [Some(free); 2]
+        );
     }
 
     #[test]
     fn a_row_that_blocks_nothing_frees_nothing() {
-        assert_eq!(of(&[row(1, false), row(2, false)], 1), RowsBehind { rows: 1, ..RowsBehind::default() });
+        assert_eq!(
+            of(&[row(1, false), row(2, false)], 1),
+            RowsBehind {
+                rows: 1,
+                ..RowsBehind::default()
+            }
+        );
     }
 
     #[test]
     fn equal_places_and_other_lines_do_not_wait() {
-        let twin = QueuedRow { place: 1, ..row(2, false) };
-        let elsewhere = QueuedRow { perspective_name: Some("Other".to_owned()), ..row(3, false) };
-        let finished = QueuedRow { waiting: false, ..row(4, false) };
+        let twin = QueuedRow {
+            place: 1,
+            ..row(2, false)
+        };
+        let elsewhere = QueuedRow {
+            perspective_name: Some("Other".to_owned()),
+            ..row(3, false)
+        };
+        let finished = QueuedRow {
+            waiting: false,
+            ..row(4, false)
+        };
         assert_eq!(of(&[row(1, true), twin, elsewhere, finished], 1).rows, 0);
         assert_eq!(behind(&[], Uuid::nil(), &BTreeSet::new()), None);
     }

@@ -55,8 +55,10 @@ impl Tally {
             return;
         };
         known.count += group.count;
-        known.needs_decision =
-            known.needs_decision.zip(group.needs_decision).map(|(known, more)| known + more);
+        known.needs_decision = known
+            .needs_decision
+            .zip(group.needs_decision)
+            .map(|(known, more)| known + more);
         known.oldest = [known.oldest, group.oldest].into_iter().flatten().min();
         known.newest = known.newest.max(group.newest);
         known.example = known.example.take().or(group.example);
@@ -74,7 +76,11 @@ impl Tally {
         let total = groups.iter().map(|group| group.count).sum();
         let group_count = i64::try_from(groups.len()).unwrap_or(i64::MAX);
         groups.truncate(limit);
-        Histogram { groups, group_count, total }
+        Histogram {
+            groups,
+            group_count,
+            total,
+        }
     }
 }
 
@@ -98,19 +104,27 @@ const OLDEST: &str = "7d and more";
 
 /// The bounds of the age buckets, ascending as `width_bucket` requires.
 pub fn age_bounds(now: Instant) -> Vec<Instant> {
-    AGES.iter().rev().map(|(seconds, _)| now.saturating_sub(Duration::from_secs(*seconds))).collect()
+    AGES.iter()
+        .rev()
+        .map(|(seconds, _)| now.saturating_sub(Duration::from_secs(*seconds)))
+        .collect()
 }
 
 /// Names an age bucket. `bucket` comes from `width_bucket`: the number of [`age_bounds`] at or before the row's time.
 ///
 /// [`Order::Descending`] puts the youngest first.
 pub fn age_name(bucket: usize) -> &'static str {
-    AGES.len().checked_sub(bucket).and_then(|index| AGES.get(index)).map_or(OLDEST, |(_, name)| name)
+    AGES.len()
+        .checked_sub(bucket)
+        .and_then(|index| AGES.get(index))
+        .map_or(OLDEST, |(_, name)| name)
 }
 
 /// Like [`age_bounds`], for future times.
 pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
-    AGES.iter().map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds))).collect()
+    AGES.iter()
+        .map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds)))
+        .collect()
 }
 
 /// Names a bucket of [`ahead_bounds`]. Bucket 0 is the soonest.
@@ -126,7 +140,13 @@ mod tests {
 
     fn group(key: &str, count: i64, seconds_ago: u64) -> Group {
         let time = Some(NOW.saturating_sub(Duration::from_secs(seconds_ago)));
-        Group { key: Some(key.to_owned()), count, oldest: time, newest: time, ..Group::default() }
+        Group {
+            key: Some(key.to_owned()),
+            count,
+            oldest: time,
+            newest: time,
+            ..Group::default()
+        }
     }
 
     #[test]
@@ -136,7 +156,14 @@ mod tests {
         tally.add(group("b", 4, 5));
         tally.add(group("a", 1, 99));
         let histogram = tally.histogram(Order::MostFirst, 1);
-        assert_eq!((histogram.total, histogram.group_count, histogram.groups.len()), (7, 2, 1));
+        assert_eq!(
+            (
+                histogram.total,
+                histogram.group_count,
+                histogram.groups.len()
+            ),
+            (7, 2, 1)
+        );
         assert_eq!(histogram.groups[0].key.as_deref(), Some("b"));
     }
 
@@ -146,7 +173,10 @@ mod tests {
         tally.add(group("a", 2, 10));
         tally.add(group("a", 1, 99));
         let group = &tally.histogram(Order::MostFirst, 9).groups[0];
-        assert_eq!(group.newest.unwrap().since(group.oldest.unwrap()), Some(Duration::from_secs(89)));
+        assert_eq!(
+            group.newest.unwrap().since(group.oldest.unwrap()),
+            Some(Duration::from_secs(89))
+        );
     }
 
     #[test]
@@ -157,7 +187,10 @@ mod tests {
                 tally.add(group(key, 1, 0));
             }
             let groups = tally.histogram(order, 9).groups;
-            groups.into_iter().filter_map(|group| group.key).collect::<Vec<_>>()
+            groups
+                .into_iter()
+                .filter_map(|group| group.key)
+                .collect::<Vec<_>>()
         };
         assert_eq!(keys(Order::Ascending), ["2", "9", "10"]);
         assert_eq!(keys(Order::Descending), ["10", "9", "2"]);
@@ -167,7 +200,12 @@ mod tests {
     fn every_age_has_the_name_of_its_bucket() {
         let name = |seconds| {
             let time = NOW.saturating_sub(Duration::from_secs(seconds));
-            age_name(age_bounds(NOW).iter().filter(|bound| **bound <= time).count())
+            age_name(
+                age_bounds(NOW)
+                    .iter()
+                    .filter(|bound| **bound <= time)
+                    .count(),
+            )
         };
         let names = [0, 61, 400, 1_000, 7_000, 80_000, 200_000, 900_000].map(name);
         let all: Vec<_> = AGES.iter().map(|(_, name)| *name).chain([OLDEST]).collect();
@@ -179,8 +217,16 @@ mod tests {
     fn future_buckets_are_named_by_distance() {
         let name = |seconds| {
             let time = NOW.saturating_add(Duration::from_secs(seconds));
-            ahead_name(ahead_bounds(NOW).iter().filter(|bound| **bound <= time).count())
+            ahead_name(
+                ahead_bounds(NOW)
+                    .iter()
+                    .filter(|bound| **bound <= time)
+                    .count(),
+            )
         };
-        assert_eq!([5, 120, 9_000_000].map(name), ["under 1m", "1m to 5m", OLDEST]);
+        assert_eq!(
+            [5, 120, 9_000_000].map(name),
+            ["under 1m", "1m to 5m", OLDEST]
+        );
     }
 }

@@ -33,7 +33,8 @@ pub struct Incarnation {
 }
 
 /// What happened to a dead letter for which [`Incarnation::never_ran`] is true.
-pub const NEVER_RAN: &str = "it never ran: maintenance closed it because its stream has no stored events";
+pub const NEVER_RAN: &str =
+    "it never ran: maintenance closed it because its stream has no stored events";
 
 impl Incarnation {
     /// Whether maintenance marked it as recovered without running it. Only the note shows that (facts §1.17).
@@ -89,7 +90,9 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     let every = super::tools::duration::exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let most = match rules.sweep_keeps_held {
-        true => "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy",
+        true => {
+            "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
+        }
         false => "up to 200",
     };
     let rests = match rules.sweep_keeps_held {

@@ -82,7 +82,11 @@ impl RecommendedIndex {
         let leads = |wanted: &[&str]| {
             !wanted.is_empty()
                 && index.columns.len() >= wanted.len()
-                && index.columns.iter().zip(wanted).all(|(column, wanted)| column == wanted)
+                && index
+                    .columns
+                    .iter()
+                    .zip(wanted)
+                    .all(|(column, wanted)| column == wanted)
         };
         index.table == self.table
             && (leads(self.columns) || leads(self.instead))
@@ -100,8 +104,15 @@ impl RecommendedIndex {
     /// The statement that creates the index without stopping the service. `relation` is the quoted, schema-qualified
     /// table name.
     pub fn statement(&self, relation: &str) -> String {
-        let condition = if self.waiting { " WHERE processed_at IS NULL" } else { "" };
-        format!("CREATE INDEX CONCURRENTLY ON {relation} ({}){condition};", self.columns.join(", "))
+        let condition = if self.waiting {
+            " WHERE processed_at IS NULL"
+        } else {
+            ""
+        };
+        format!(
+            "CREATE INDEX CONCURRENTLY ON {relation} ({}){condition};",
+            self.columns.join(", ")
+        )
     }
 }
 
@@ -111,19 +122,21 @@ mod tests {
 
     fn index(columns: &[&str], predicate: Option<&str>) -> Index {
         let columns = columns.iter().map(|&column| column.to_owned()).collect();
-        Index { table: "wh_outbox".to_owned(), columns, predicate: predicate.map(str::to_owned) }
+        Index {
+            table: "wh_outbox".to_owned(),
+            columns,
+            predicate: predicate.map(str::to_owned),
+        }
     }
 
     #[test]
     fn an_index_on_scheduled_rows_does_not_find_a_whole_stream() {
         let [outbox, ..] = WANTED;
         assert!(outbox.served_by(&index(&["stream_id", "created_at"], None)));
-        assert!(
-            outbox.served_by(&index(
-                &["stream_id", "created_at", "message_id"],
-                Some("(processed_at IS NULL)")
-            ))
-        );
+        assert!(outbox.served_by(&index(
+            &["stream_id", "created_at", "message_id"],
+            Some("(processed_at IS NULL)")
+        )));
         assert!(!outbox.served_by(&index(&["stream_id", "scheduled_for"], None)));
         let scheduled = Some("((processed_at IS NULL) AND (scheduled_for IS NOT NULL))");
         assert!(!outbox.served_by(&index(&["stream_id", "created_at"], scheduled)));

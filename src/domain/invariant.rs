@@ -205,14 +205,18 @@ impl BuiltIn {
             Self::PerspectiveEventWithoutEvent => {
                 "every queued perspective event has its event in the event store within 5 minutes of arriving"
             }
-            Self::ParkedPastUntil => "a row parked until a set time is claimed within 5 minutes of that time",
+            Self::ParkedPastUntil => {
+                "a row parked until a set time is claimed within 5 minutes of that time"
+            }
             Self::TwoUnrecoveredIncarnations => {
                 "each message has at most one dead letter that can still run, so the service can't run it twice"
             }
             Self::PastCapWithoutError => {
                 "every row that was claimed more than 10 times has reported an error"
             }
-            Self::StreamBlockedForEver => "no stream is stuck behind a failed at-most-once scheduled message",
+            Self::StreamBlockedForEver => {
+                "no stream is stuck behind a failed at-most-once scheduled message"
+            }
             Self::InboxAboutToBeDeleted => {
                 "no unprocessed inbox row is within a day of being deleted by the service"
             }
@@ -232,9 +236,10 @@ impl BuiltIn {
                 ("promote", "dead-letters it and puts it on hold")
             }
             Self::ParkedPastUntil => ("stream blocked", "explains why it isn't being claimed"),
-            Self::StreamBlockedForEver => {
-                ("promote", "unblocks the stream without running the message again")
-            }
+            Self::StreamBlockedForEver => (
+                "promote",
+                "unblocks the stream without running the message again",
+            ),
             Self::InboxAboutToBeDeleted => ("promote", "keeps it permanently"),
         };
         format!("{} {effect}", command!("{command} {key}").of(service))
@@ -289,7 +294,11 @@ pub fn violations(
         let Some(key) = key else {
             return Err("its query returned a row with no saga_id or key".to_owned());
         };
-        found.push(Violation { key, saga_id, details: json!(row) });
+        found.push(Violation {
+            key,
+            saga_id,
+            details: json!(row),
+        });
     }
     merged(found)
 }
@@ -297,9 +306,16 @@ pub fn violations(
 /// Merges violations with the same key. The error is a sentence fragment about an invalid key.
 pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
     let mut by_key: BTreeMap<String, (Option<String>, Vec<Value>)> = BTreeMap::new();
-    for Violation { key, saga_id, details } in found {
+    for Violation {
+        key,
+        saga_id,
+        details,
+    } in found
+    {
         if key.len() > LONGEST_KEY {
-            return Err(format!("its query returned a key longer than {LONGEST_KEY} bytes"));
+            return Err(format!(
+                "its query returned a key longer than {LONGEST_KEY} bytes"
+            ));
         }
         let entry = by_key.entry(key).or_insert((None, Vec::new()));
         entry.0 = entry.0.take().or(saga_id);
@@ -310,8 +326,16 @@ pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
         .map(|(key, (saga_id, mut details))| {
             // Sorted, because a query may give its rows in any order.
             details.sort_by_cached_key(Value::to_string);
-            let details = if details.len() == 1 { details.remove(0) } else { Value::Array(details) };
-            Violation { key, saga_id, details }
+            let details = if details.len() == 1 {
+                details.remove(0)
+            } else {
+                Value::Array(details)
+            };
+            Violation {
+                key,
+                saga_id,
+                details,
+            }
         })
         .collect())
 }
@@ -321,17 +345,27 @@ mod tests {
     use super::*;
 
     fn row(columns: &[(&str, Option<&str>)]) -> BTreeMap<String, Option<String>> {
-        columns.iter().map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned))).collect()
+        columns
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned)))
+            .collect()
     }
 
     #[test]
     fn a_row_is_known_by_its_key_or_else_by_its_saga() {
         let found = violations([
-            row(&[("saga_id", Some("7")), ("key", Some("capture 1")), ("amount", Some("12.50"))]),
+            row(&[
+                ("saga_id", Some("7")),
+                ("key", Some("capture 1")),
+                ("amount", Some("12.50")),
+            ]),
             row(&[("saga_id", Some("7")), ("state", None)]),
         ])
         .unwrap();
-        let keys: Vec<_> = found.iter().map(|one| (one.key.as_str(), one.saga_id.as_deref())).collect();
+        let keys: Vec<_> = found
+            .iter()
+            .map(|one| (one.key.as_str(), one.saga_id.as_deref()))
+            .collect();
         assert_eq!(keys, [("7", Some("7")), ("capture 1", Some("7"))]);
         assert_eq!(found[1].details, json!({"amount": "12.50"}));
         assert_eq!(found[0].details, json!({"state": null}));
@@ -339,7 +373,12 @@ mod tests {
 
     #[test]
     fn a_row_without_a_key_proves_nothing() {
-        for columns in [&[("id", Some("7"))][..], &[("key", None)], &[("key", Some(""))], &[]] {
+        for columns in [
+            &[("id", Some("7"))][..],
+            &[("key", None)],
+            &[("key", Some(""))],
+            &[],
+        ] {
             assert!(violations([row(columns)]).is_err(), "{columns:?}");
         }
         let long = "x".repeat(LONGEST_KEY + 1);
@@ -348,19 +387,31 @@ mod tests {
 
     #[test]
     fn rows_of_one_key_are_one_violation_in_whatever_order_they_come() {
-        let rows =
-            [row(&[("key", Some("1")), ("at", Some("b"))]), row(&[("key", Some("1")), ("at", Some("a"))])];
+        let rows = [
+            row(&[("key", Some("1")), ("at", Some("b"))]),
+            row(&[("key", Some("1")), ("at", Some("a"))]),
+        ];
         let found = violations(rows.clone()).unwrap();
         assert_eq!(found.len(), 1);
         assert_eq!(found[0].details, json!([{"at": "a"}, {"at": "b"}]));
         let turned = violations(rows.into_iter().rev()).unwrap();
         assert_eq!(found[0].digest(), turned[0].digest());
-        assert_ne!(found[0].digest(), violations([row(&[("key", Some("1"))])]).unwrap()[0].digest());
+        assert_ne!(
+            found[0].digest(),
+            violations([row(&[("key", Some("1"))])]).unwrap()[0].digest()
+        );
     }
 
     #[test]
     fn names_are_plain_words_and_not_those_of_built_in_invariants() {
-        for name in ["", "-x", "a b", "lease-of-gone-instance", "ä", &"x".repeat(101)] {
+        for name in [
+            "",
+            "-x",
+            "a b",
+            "lease-of-gone-instance",
+            "ä",
+            &"x".repeat(101),
+        ] {
             assert!(bad_name(name).is_some(), "{name}");
         }
         assert_eq!(bad_name("no-double_capture.v2"), None);

@@ -84,7 +84,10 @@ pub struct Step {
 
 impl Step {
     fn saying(self, detail: impl Into<String>) -> Self {
-        Self { detail: Some(detail.into()), ..self }
+        Self {
+            detail: Some(detail.into()),
+            ..self
+        }
     }
 
     fn untimed(self) -> Self {
@@ -94,7 +97,9 @@ impl Step {
 
 /// Whether a row has failed and is not done yet.
 pub fn is_failing(row: &WorkRow) -> bool {
-    row.processed_at.is_none() && !row.awaits_stream_head() && (row.status.is_failed() || row.error.is_some())
+    row.processed_at.is_none()
+        && !row.awaits_stream_head()
+        && (row.status.is_failed() || row.error.is_some())
 }
 
 /// The steps of the messages, oldest first. Each service comes with the name of its profile.
@@ -106,14 +111,25 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) ->
         let message_type = types.get(&id).copied();
         let visits: Vec<Visit<'_>> = services
             .iter()
-            .map(|(profile, rows)| Visit { profile, rows, id, is_asked: id == asked, message_type })
+            .map(|(profile, rows)| Visit {
+                profile,
+                rows,
+                id,
+                is_asked: id == asked,
+                message_type,
+            })
             .collect();
         let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
         for (at, visit) in visits.iter().enumerate() {
             let is_sender = only_one_sender && visit.may_have_sent();
             steps.extend(visit.origin(is_sender));
-            let elsewhere = visits.iter().enumerate().filter(|(other, _)| is_sender && *other != at);
-            let arrival = elsewhere.filter_map(|(_, other)| Some((other.arrived_by()?, other.profile))).min();
+            let elsewhere = visits
+                .iter()
+                .enumerate()
+                .filter(|(other, _)| is_sender && *other != at);
+            let arrival = elsewhere
+                .filter_map(|(_, other)| Some((other.arrived_by()?, other.profile)))
+                .min();
             steps.extend(visit.publication(arrival));
             steps.extend(visit.receipt());
             steps.extend(visit.pending());
@@ -130,10 +146,21 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) ->
 
 impl Evidence {
     fn types(&self) -> impl Iterator<Item = (Uuid, &str)> {
-        let dead = self.dead.iter().map(|row| (row.letter.source_id, row.letter.message_type.as_str()));
-        let work = self.work.iter().filter_map(|row| Some((row.message_id, row.message_type.as_deref()?)));
-        let events = self.events.iter().map(|event| (event.event_id, event.event_type.as_str()));
-        dead.filter(|(_, name)| *name != "unknown").chain(work).chain(events)
+        let dead = self
+            .dead
+            .iter()
+            .map(|row| (row.letter.source_id, row.letter.message_type.as_str()));
+        let work = self
+            .work
+            .iter()
+            .filter_map(|row| Some((row.message_id, row.message_type.as_deref()?)));
+        let events = self
+            .events
+            .iter()
+            .map(|event| (event.event_id, event.event_type.as_str()));
+        dead.filter(|(_, name)| *name != "unknown")
+            .chain(work)
+            .chain(events)
     }
 }
 
@@ -163,11 +190,18 @@ impl Visit<'_> {
     }
 
     fn row(&self, table: WorkTable) -> Option<&WorkRow> {
-        self.rows.work.iter().find(|row| row.table == table && row.message_id == self.id)
+        self.rows
+            .work
+            .iter()
+            .find(|row| row.table == table && row.message_id == self.id)
     }
 
     fn stored_at(&self) -> Option<Instant> {
-        self.rows.events.iter().find(|event| event.event_id == self.id).map(|event| event.created_at)
+        self.rows
+            .events
+            .iter()
+            .find(|event| event.event_id == self.id)
+            .map(|event| event.created_at)
     }
 
     fn owns_dead_letters(&self) -> bool {
@@ -178,19 +212,36 @@ impl Visit<'_> {
     /// not count.
     fn died_in(&self, table: &str) -> Option<Instant> {
         let letters = self.rows.dead.iter().map(|row| &row.letter);
-        let letters = letters.filter(|letter| letter.source_id == self.id && letter.source_table == table);
-        letters.map(|letter| letter.dead_lettered_at).min().filter(|_| self.owns_dead_letters())
+        let letters =
+            letters.filter(|letter| letter.source_id == self.id && letter.source_table == table);
+        letters
+            .map(|letter| letter.dead_lettered_at)
+            .min()
+            .filter(|_| self.owns_dead_letters())
     }
 
     fn received_at(&self) -> Option<Instant> {
-        let seen =
-            self.rows.receipts.iter().flatten().filter(|(id, _)| *id == self.id).map(|(_, time)| *time);
-        seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at)).min()
+        let seen = self
+            .rows
+            .receipts
+            .iter()
+            .flatten()
+            .filter(|(id, _)| *id == self.id)
+            .map(|(_, time)| *time);
+        seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at))
+            .min()
     }
 
     /// The earliest sign that the broker delivered the message to this service.
     fn arrived_by(&self) -> Option<Instant> {
-        [self.received_at(), self.died_in("wh_inbox"), self.died_in("broker")].into_iter().flatten().min()
+        [
+            self.received_at(),
+            self.died_in("wh_inbox"),
+            self.died_in("broker"),
+        ]
+        .into_iter()
+        .flatten()
+        .min()
     }
 
     /// The earliest sign that it was in the outbox.
@@ -205,8 +256,11 @@ impl Visit<'_> {
     /// Whether this service may be the sender. Receivers store the event too, so a stored event only counts if the
     /// service has no receipt although it would still remember one.
     fn may_have_sent(&self) -> bool {
-        let recent = self.stored_at().is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPTS_KEPT));
-        self.queued_by().is_some() || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
+        let recent = self
+            .stored_at()
+            .is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPTS_KEPT));
+        self.queued_by().is_some()
+            || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
     }
 
     fn origin(&self, is_sender: bool) -> Option<Step> {
@@ -221,22 +275,33 @@ impl Visit<'_> {
         Some(if is_sender || self.queued_by().is_some() {
             self.step(Stage::Made, first)
         } else {
-            self.step(Stage::Stored, first).saying("can't tell whether it originated here")
+            self.step(Stage::Stored, first)
+                .saying("can't tell whether it originated here")
         })
     }
 
     /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that it was published.
     fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<Step> {
-        let kept = self.row(WorkTable::Outbox).filter(|row| row.coalesce_group.is_none());
+        let kept = self
+            .row(WorkTable::Outbox)
+            .filter(|row| row.coalesce_group.is_none());
         if let Some(time) = kept.and_then(|row| row.processed_at) {
             return Some(self.step(Stage::Published, time));
         }
         let (time, profile) = arrival?;
-        Some(self.step(Stage::Published, time).untimed().saying(format!("it reached {profile}")))
+        Some(
+            self.step(Stage::Published, time)
+                .untimed()
+                .saying(format!("it reached {profile}")),
+        )
     }
 
     fn receipt(&self) -> Option<Step> {
-        let first = self.received_at().into_iter().chain(self.died_in("wh_inbox")).min()?;
+        let first = self
+            .received_at()
+            .into_iter()
+            .chain(self.died_in("wh_inbox"))
+            .min()?;
         Some(Step {
             time: self.received_at().filter(|time| *time == first),
             detail: self
@@ -249,13 +314,19 @@ impl Visit<'_> {
     /// The steps for the message's current state. No row says when that state began, so they come last.
     fn pending(&self) -> Vec<Step> {
         let mut steps = Vec::new();
-        for row in self.rows.work.iter().filter(|row| row.event_id.unwrap_or(row.message_id) == self.id) {
+        for row in self
+            .rows
+            .work
+            .iter()
+            .filter(|row| row.event_id.unwrap_or(row.message_id) == self.id)
+        {
             let step = |stage: Stage| self.step(stage, Instant::Infinity).untimed();
             let place = row.perspective_name.as_deref().unwrap_or(row.table.name());
             let state = row.state(self.rows.now).name();
             if is_failing(row) {
                 steps.push(
-                    step(Stage::Failing).saying(format!("{place}, {state}: {}", error(row.error.as_deref()))),
+                    step(Stage::Failing)
+                        .saying(format!("{place}, {state}: {}", error(row.error.as_deref()))),
                 );
             } else if row.table == WorkTable::Outbox && row.processed_at.is_none() {
                 steps.push(step(Stage::Waits).saying(format!("in the outbox: {state}")));
@@ -266,7 +337,11 @@ impl Visit<'_> {
 
     fn deaths(&self) -> Vec<Step> {
         let mut steps = Vec::new();
-        for row in self.rows.dead.iter().filter(|row| row.event_id.unwrap_or(row.letter.source_id) == self.id)
+        for row in self
+            .rows
+            .dead
+            .iter()
+            .filter(|row| row.event_id.unwrap_or(row.letter.source_id) == self.id)
         {
             let letter = &row.letter;
             let step = |stage: Stage, time: Instant| Step {
@@ -274,14 +349,22 @@ impl Visit<'_> {
                 dead_letter_id: Some(letter.dead_letter_id),
                 ..self.step(stage, time)
             };
-            let place =
-                letter.perspective_name.as_deref().unwrap_or(letter.source_table.trim_start_matches("wh_"));
+            let place = letter
+                .perspective_name
+                .as_deref()
+                .unwrap_or(letter.source_table.trim_start_matches("wh_"));
             let detail = format!("{place}: {}", error(letter.error_text.as_deref()));
             steps.push(step(Stage::Died, letter.dead_lettered_at).saying(detail));
             // The service also marks a discarded dead letter as recovered. Only the note tells them apart.
-            let note = row.operator_notes.as_deref().and_then(|notes| notes.lines().next_back());
+            let note = row
+                .operator_notes
+                .as_deref()
+                .and_then(|notes| notes.lines().next_back());
             let detail = note.map(|note| format!("last note: {note}"));
-            steps.extend(letter.recovered_at.map(|time| Step { detail, ..step(Stage::Recovered, time) }));
+            steps.extend(letter.recovered_at.map(|time| Step {
+                detail,
+                ..step(Stage::Recovered, time)
+            }));
         }
         steps
     }

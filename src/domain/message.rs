@@ -7,14 +7,23 @@ use serde_json::Value;
 ///
 /// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss breaks the guarantee.
 pub fn at_most_once(metadata: &Value) -> Option<String> {
-    let places = metadata.as_array().map_or(std::slice::from_ref(metadata), Vec::as_slice);
+    let places = metadata
+        .as_array()
+        .map_or(std::slice::from_ref(metadata), Vec::as_slice);
     let fields = || places.iter().filter_map(Value::as_object).flatten();
-    let field = |name: &str| fields().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value);
+    let field = |name: &str| {
+        fields()
+            .find(|(key, _)| key.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value)
+    };
     let once = match field("deliveryGuarantee")? {
         // Compare as f64, because jsonb keeps `1.0` as written.
         Value::Number(number) => number.as_f64() == Some(1.0),
         Value::String(text) => {
-            text.trim() == "1" || text.replace(['-', '_', ' '], "").eq_ignore_ascii_case("AtMostOnce")
+            text.trim() == "1"
+                || text
+                    .replace(['-', '_', ' '], "")
+                    .eq_ignore_ascii_case("AtMostOnce")
         }
         _ => false,
     };
@@ -35,13 +44,26 @@ mod tests {
 
     #[test]
     fn the_guarantee_is_a_number_or_a_word() {
-        for guarantee in [json!(1), json!(1.0), json!("1"), json!("AtMostOnce"), json!("at-most-once")] {
+        for guarantee in [
+            json!(1),
+            json!(1.0),
+            json!("1"),
+            json!("AtMostOnce"),
+            json!("at-most-once"),
+        ] {
             let metadata = json!({"scheduleId": "s-1", "deliveryGuarantee": guarantee});
-            assert_eq!(at_most_once(&metadata).as_deref(), Some("s-1"), "{metadata}");
+            assert_eq!(
+                at_most_once(&metadata).as_deref(),
+                Some("s-1"),
+                "{metadata}"
+            );
         }
         let places = json!([{"scheduleId": "s-1"}, "odd", null, {"deliveryGuarantee": 1}]);
         assert_eq!(at_most_once(&places).as_deref(), Some("s-1"));
-        assert_eq!(at_most_once(&json!({"ScheduleId": 7, "DeliveryGuarantee": 1})).as_deref(), Some("7"));
+        assert_eq!(
+            at_most_once(&json!({"ScheduleId": 7, "DeliveryGuarantee": 1})).as_deref(),
+            Some("7")
+        );
     }
 
     #[test]

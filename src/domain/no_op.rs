@@ -27,7 +27,11 @@ pub enum NoOp {
 impl NoOp {
     /// The closed states of a dead letter. `--override-disposition` reopens those that were given up.
     pub fn closed(override_disposition: bool) -> Vec<Self> {
-        if override_disposition { vec![Self::Recovered] } else { vec![Self::Recovered, Self::GivenUp] }
+        if override_disposition {
+            vec![Self::Recovered]
+        } else {
+            vec![Self::Recovered, Self::GivenUp]
+        }
     }
 
     /// The name that SQL knows it by.
@@ -73,7 +77,11 @@ impl NoOpCounts {
     /// One sentence for each state.
     pub fn sentences(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|&(state, count)| {
-            let matches = if count == 1 { "match that is" } else { "matches that are" };
+            let matches = if count == 1 {
+                "match that is"
+            } else {
+                "matches that are"
+            };
             let sentence = format!("ignoring {count} {matches} {}", state.adjective());
             match state {
                 NoOp::GivenUp => format!("{sentence} (see --override-disposition)"),

@@ -107,9 +107,15 @@ impl Position for DeadLetterPosition {
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
         if let Some((time, id)) = Position::from_parts(parts) {
-            return Some(Self { dead_lettered_at: Some(time), id });
+            return Some(Self {
+                dead_lettered_at: Some(time),
+                id,
+            });
         }
-        Some(Self { dead_lettered_at: None, id: Uuid::from_parts(parts)? })
+        Some(Self {
+            dead_lettered_at: None,
+            id: Uuid::from_parts(parts)?,
+        })
     }
 }
 
@@ -120,7 +126,10 @@ impl Position for (Instant, Uuid) {
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
         let [time, id] = parts else { return None };
-        Some((Instant::from_pg_micros(time.parse().ok()?), parse_uuid(id).ok()?))
+        Some((
+            Instant::from_pg_micros(time.parse().ok()?),
+            parse_uuid(id).ok()?,
+        ))
     }
 }
 
@@ -134,7 +143,10 @@ mod tests {
         let key = (Instant::from_pg_micros(-5), Uuid::now_v7());
         for order in [TimeOrder::Newest, TimeOrder::Oldest] {
             let place = TimePlace::of(order, key);
-            let cursor: Cursor = Cursor::encode(&place, "orders~svc").to_string().parse().unwrap();
+            let cursor: Cursor = Cursor::encode(&place, "orders~svc")
+                .to_string()
+                .parse()
+                .unwrap();
             assert_eq!(cursor.decode(), Ok((place, "orders~svc".to_owned())));
         }
     }

@@ -63,9 +63,14 @@ impl OtherId {
         match self {
             Self::Message { .. } | Self::Event { .. } => vec![command!("message show {id}")],
             Self::Recorded { message } => vec![command!("message show {message}")],
-            Self::Stream => vec![command!("stream blocked {id}"), command!("dlq list --stream {id}")],
+            Self::Stream => vec![
+                command!("stream blocked {id}"),
+                command!("dlq list --stream {id}"),
+            ],
             Self::Operation => vec![command!("audit show {id}")],
-            Self::Schedule { stream: Some(stream) } => vec![command!("stream show {stream}")],
+            Self::Schedule {
+                stream: Some(stream),
+            } => vec![command!("stream show {stream}")],
             Self::Schedule { stream: None } | Self::Instance { .. } => Vec::new(),
         }
     }
@@ -88,9 +93,14 @@ impl OtherId {
                 of(command!("dlq list --stream {id}"))
             ),
             Self::Operation => {
-                format!("{id} is an operation; run {} to see what it did", of(command!("audit show {id}")))
+                format!(
+                    "{id} is an operation; run {} to see what it did",
+                    of(command!("audit show {id}"))
+                )
             }
-            Self::Schedule { stream: Some(stream) } => {
+            Self::Schedule {
+                stream: Some(stream),
+            } => {
                 format!(
                     "{id} is a schedule; run {} to see its occurrences",
                     of(command!("stream show {stream}"))
@@ -99,7 +109,11 @@ impl OtherId {
             Self::Schedule { stream: None } => {
                 format!("{id} is a schedule without a stream; use the id of one of its occurrences")
             }
-            Self::Instance { host_name, last_heartbeat_at, live } => {
+            Self::Instance {
+                host_name,
+                last_heartbeat_at,
+                live,
+            } => {
                 let live = if *live { "alive" } else { "presumed gone" };
                 format!(
                     "{id} is a service instance ({live}) on host {host_name}, last seen at {}. Commands don't accept instance ids, but {} shows how many instances are running",
@@ -125,8 +139,10 @@ impl OtherId {
                 )
             }
             Self::Event { items } => {
-                let items: Vec<String> =
-                    items.iter().map(|(perspective, item)| format!("{perspective} {item}")).collect();
+                let items: Vec<String> = items
+                    .iter()
+                    .map(|(perspective, item)| format!("{perspective} {item}"))
+                    .collect();
                 format!(
                     "{id} is an event (projection items: {}); run {} to see its dead letters too",
                     items.join(", "),

@@ -96,14 +96,32 @@ impl OutcomeEvidence {
     pub fn fate(self) -> (Fate, Option<Evidence>) {
         match self {
             Self { dead: true, .. } => (Fate::DeadAgain, Some(Evidence::DeadLetter)),
-            Self { asked: Some(true), is_there: false, .. } => (Fate::Waiting, Some(Evidence::DeadLetter)),
-            Self { asked: Some(false), is_there: false, .. } => (Fate::Refused, Some(Evidence::DeadLetter)),
-            Self { waits: true, failed: true, .. } => (Fate::Failing, Some(Evidence::Row)),
+            Self {
+                asked: Some(true),
+                is_there: false,
+                ..
+            } => (Fate::Waiting, Some(Evidence::DeadLetter)),
+            Self {
+                asked: Some(false),
+                is_there: false,
+                ..
+            } => (Fate::Refused, Some(Evidence::DeadLetter)),
+            Self {
+                waits: true,
+                failed: true,
+                ..
+            } => (Fate::Failing, Some(Evidence::Row)),
             Self { waits: true, .. } => (Fate::Waiting, Some(Evidence::Row)),
             Self { is_there: true, .. } => (Fate::Processed, Some(Evidence::Row)),
-            Self { evidence: Some(evidence), .. } => (Fate::Processed, Some(evidence)),
+            Self {
+                evidence: Some(evidence),
+                ..
+            } => (Fate::Processed, Some(evidence)),
             Self { settled: true, .. } => (Fate::Settled, Some(Evidence::DeadLetter)),
-            Self { may_be_deleted: true, .. } => (Fate::MaybeDeleted, None),
+            Self {
+                may_be_deleted: true,
+                ..
+            } => (Fate::MaybeDeleted, None),
             _ => (Fate::Settled, None),
         }
     }
@@ -150,21 +168,43 @@ mod tests {
         assert_eq!(all.fate(), (Fate::DeadAgain, Some(Evidence::DeadLetter)));
         let seen = OutcomeEvidence { dead: false, ..all };
         assert_eq!(seen.fate(), (Fate::Failing, Some(Evidence::Row)));
-        let seen = OutcomeEvidence { failed: false, ..seen };
+        let seen = OutcomeEvidence {
+            failed: false,
+            ..seen
+        };
         assert_eq!(seen.fate(), (Fate::Waiting, Some(Evidence::Row)));
-        let seen = OutcomeEvidence { waits: false, ..seen };
+        let seen = OutcomeEvidence {
+            waits: false,
+            ..seen
+        };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Row)));
-        let seen = OutcomeEvidence { is_there: false, ..seen };
+        let seen = OutcomeEvidence {
+            is_there: false,
+            ..seen
+        };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Event)));
-        let seen = OutcomeEvidence { evidence: None, ..seen };
+        let seen = OutcomeEvidence {
+            evidence: None,
+            ..seen
+        };
         assert_eq!(seen.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
-        let seen = OutcomeEvidence { settled: false, ..seen };
+        let seen = OutcomeEvidence {
+            settled: false,
+            ..seen
+        };
         assert_eq!(seen.fate(), (Fate::MaybeDeleted, None));
         assert_eq!(OutcomeEvidence::default().fate(), (Fate::Settled, None));
-        let asked = OutcomeEvidence { asked: Some(true), ..OutcomeEvidence::default() };
+        let asked = OutcomeEvidence {
+            asked: Some(true),
+            ..OutcomeEvidence::default()
+        };
         assert_eq!(asked.fate(), (Fate::Waiting, Some(Evidence::DeadLetter)));
         assert_eq!(
-            OutcomeEvidence { asked: Some(false), ..asked }.fate(),
+            OutcomeEvidence {
+                asked: Some(false),
+                ..asked
+            }
+            .fate(),
             (Fate::Refused, Some(Evidence::DeadLetter))
         );
     }

@@ -6,18 +6,28 @@ const USUAL: i32 = 10_000;
 /// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits. Any other count needs
 /// at least five pairs.
 pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
-    let fits = |count: i32| streams.iter().all(|(hash, partition)| hash % count == *partition);
+    let fits = |count: i32| {
+        streams
+            .iter()
+            .all(|(hash, partition)| hash % count == *partition)
+    };
     if fits(USUAL) {
         return Some(USUAL);
     }
     // Each `hash - partition` is a multiple of the count, so the count divides their GCD.
-    let divisor = streams.iter().fold(0, |divisor, (hash, partition)| gcd(divisor, hash - partition));
+    let divisor = streams.iter().fold(0, |divisor, (hash, partition)| {
+        gcd(divisor, hash - partition)
+    });
     let largest = streams.iter().map(|(_, partition)| *partition).max()?;
     (divisor > largest && streams.len() > 4 && fits(divisor)).then_some(divisor)
 }
 
 fn gcd(a: i32, b: i32) -> i32 {
-    if b == 0 { a.saturating_abs() } else { gcd(b, a % b) }
+    if b == 0 {
+        a.saturating_abs()
+    } else {
+        gcd(b, a % b)
+    }
 }
 
 #[cfg(test)]
@@ -25,8 +35,18 @@ mod tests {
     use super::*;
 
     fn shared(count: i32) -> Vec<(i32, i32)> {
-        let hashes = [812_345_671, 1_998_877_123, 5_551_234, 774_411_009, 1_230_000_457, 99_887_766];
-        hashes.into_iter().map(|hash| (hash, hash % count)).collect()
+        let hashes = [
+            812_345_671,
+            1_998_877_123,
+            5_551_234,
+            774_411_009,
+            1_230_000_457,
+            99_887_766,
+        ];
+        hashes
+            .into_iter()
+            .map(|hash| (hash, hash % count))
+            .collect()
     }
 
     #[test]

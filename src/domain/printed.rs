@@ -28,7 +28,10 @@ pub fn started_as(program: Option<&OsString>) {
 
 fn own_name(program: Option<&OsString>) -> &'static str {
     let file = program.and_then(|program| Path::new(program).file_name());
-    NAMES.into_iter().find(|name| file.is_some_and(|file| file == *name)).unwrap_or(NAMES[0])
+    NAMES
+        .into_iter()
+        .find(|name| file.is_some_and(|file| file == *name))
+        .unwrap_or(NAMES[0])
 }
 
 /// The program name to print.
@@ -80,18 +83,37 @@ impl Connection {
     /// The connection's flags, each with a leading space. `service` narrows a read of several services to one.
     fn flags(&self, service: Option<&str>) -> String {
         let schemas = match service {
-            Some(service) if !service.is_empty() && (self.all_schemas || !self.schemas.is_empty()) => {
+            Some(service)
+                if !service.is_empty() && (self.all_schemas || !self.schemas.is_empty()) =>
+            {
                 vec![service]
             }
             _ => self.schemas.iter().map(String::as_str).collect(),
         };
         let secret = self.secret_url.then(|| " --database-url '..'".to_owned());
-        let url = self.url.as_ref().map(|url| format!(" --database-url {}", quote(url))).or(secret);
-        let fleet = self.fleet.as_ref().map(|fleet| format!(" --fleet {}", quote(fleet)));
-        let profile = self.profile.as_ref().map(|profile| format!(" --profile {}", quote(profile))).or(fleet);
-        let schemas = schemas.into_iter().map(|schema| format!(" --schema {}", quote(schema)));
+        let url = self
+            .url
+            .as_ref()
+            .map(|url| format!(" --database-url {}", quote(url)))
+            .or(secret);
+        let fleet = self
+            .fleet
+            .as_ref()
+            .map(|fleet| format!(" --fleet {}", quote(fleet)));
+        let profile = self
+            .profile
+            .as_ref()
+            .map(|profile| format!(" --profile {}", quote(profile)))
+            .or(fleet);
+        let schemas = schemas
+            .into_iter()
+            .map(|schema| format!(" --schema {}", quote(schema)));
         let partial_view = self.partial_view.then(|| " --partial-view".to_owned());
-        url.into_iter().chain(profile).chain(schemas).chain(partial_view).collect()
+        url.into_iter()
+            .chain(profile)
+            .chain(schemas)
+            .chain(partial_view)
+            .collect()
     }
 }
 
@@ -107,25 +129,39 @@ pub struct Command {
 impl Command {
     /// `words` excludes the program name, the connection flags and the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
-        Self { words: words.into(), service: None, profile: None, whole_fleet: false }
+        Self {
+            words: words.into(),
+            service: None,
+            profile: None,
+            whole_fleet: false,
+        }
     }
 
     /// Narrows a command about a fleet to one of its profiles.
     #[must_use]
     pub fn in_profile<'p>(self, profile: impl Into<Option<&'p str>>) -> Self {
-        Self { profile: profile.into().map(str::to_owned), ..self }
+        Self {
+            profile: profile.into().map(str::to_owned),
+            ..self
+        }
     }
 
     /// Makes the command address the whole fleet, if there is one, rather than the database that prints it.
     #[must_use]
     pub fn in_whole_fleet(self) -> Self {
-        Self { whole_fleet: true, ..self }
+        Self {
+            whole_fleet: true,
+            ..self
+        }
     }
 
     /// Names the command's service, for reads that cover several.
     #[must_use]
     pub fn of<'s>(self, service: impl Into<Option<&'s str>>) -> Self {
-        Self { service: service.into().map(str::to_owned), ..self }
+        Self {
+            service: service.into().map(str::to_owned),
+            ..self
+        }
     }
 
     /// The words as they were given.
@@ -156,7 +192,8 @@ impl Command {
         line.push(&self.words);
         // The reason goes last, where it is easy to edit.
         line.insert_before("--reason", &connection.flags(self.service.as_deref()));
-        let needs_reason = (effect == Effect::Changes || line.has("--ack")) && !line.has("--dry-run");
+        let needs_reason =
+            (effect == Effect::Changes || line.has("--ack")) && !line.has("--dry-run");
         if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
             line.push("--reason '..'");
         }
@@ -185,10 +222,16 @@ mod tests {
         let line = |words: &str| Command::new(words).line();
         assert_eq!(line("dlq show 1"), "whizbang dlq show 1");
         assert_eq!(line("retry 1"), "whizbang retry 1 --reason '..'");
-        assert_eq!(line("operation apply 1 --reason '..'"), "whizbang operation apply 1 --reason '..'");
+        assert_eq!(
+            line("operation apply 1 --reason '..'"),
+            "whizbang operation apply 1 --reason '..'"
+        );
         assert_eq!(line("operation resume 1"), "whizbang operation resume 1");
         let id = 1;
-        assert_eq!(format!("{} parks it", command!("park {id}")), "`whizbang park 1 --reason '..'` parks it");
+        assert_eq!(
+            format!("{} parks it", command!("park {id}")),
+            "`whizbang park 1 --reason '..'` parks it"
+        );
     }
 
     #[test]
@@ -208,8 +251,15 @@ mod tests {
             ..Connection::default()
         };
         assert_eq!(one.flags(None), " --profile 'a b' --schema svc");
-        let all = Connection { secret_url: true, all_schemas: true, ..Connection::default() };
-        assert_eq!(all.flags(Some("billing")), " --database-url '..' --schema billing");
+        let all = Connection {
+            secret_url: true,
+            all_schemas: true,
+            ..Connection::default()
+        };
+        assert_eq!(
+            all.flags(Some("billing")),
+            " --database-url '..' --schema billing"
+        );
         assert_eq!(all.flags(None), " --database-url '..'");
         assert_eq!(all.flags(Some("")), " --database-url '..'");
         assert_eq!(Connection::default().flags(Some("billing")), "");

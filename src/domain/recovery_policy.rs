@@ -53,7 +53,9 @@ pub struct RecoveryPolicy {
 /// The policy for `reason`; numbers without a name have that of `FailureReason::UNKNOWN`.
 pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     let (max_attempts, cooldown, end) = match reason {
-        FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => (3, 30 * MINUTE, EndState::GivenUp),
+        FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => {
+            (3, 30 * MINUTE, EndState::GivenUp)
+        }
         FailureReason::TRANSPORT_EXCEPTION => (3, HOUR, EndState::GivenUp),
         FailureReason::BROKER_DEAD_LETTER => (3, HOUR, EndState::Held),
         FailureReason::LEASE_EXPIRED => (5, 0, EndState::GivenUp),
@@ -67,11 +69,17 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
         | FailureReason::STREAM_ARCHIVED
         | FailureReason::RECEPTOR_DENIED
         | FailureReason::RECEPTOR_QUARANTINED => (0, 0, EndState::Held),
-        FailureReason::OUTBOX_STORE_FAILED | FailureReason::INBOX_STORE_FAILED => (5, MINUTE, EndState::Held),
+        FailureReason::OUTBOX_STORE_FAILED | FailureReason::INBOX_STORE_FAILED => {
+            (5, MINUTE, EndState::Held)
+        }
         FailureReason::AWAITING_RESTORE => (3, MINUTE, EndState::Held),
         _ => (1, HOUR, EndState::Held),
     };
-    RecoveryPolicy { max_attempts, cooldown: Duration::from_secs(cooldown), end }
+    RecoveryPolicy {
+        max_attempts,
+        cooldown: Duration::from_secs(cooldown),
+        end,
+    }
 }
 
 /// The recovery limits, indexed by reason. The last entry also applies to all higher numbers.
@@ -99,7 +107,10 @@ pub fn next_step(reason: FailureReason, recovery_attempts: i32) -> PolicyStep {
     let policy = policy(reason);
     let done = recovery_attempts.max(0);
     if done < policy.max_attempts {
-        PolicyStep::Recover { attempt: done + 1, policy }
+        PolicyStep::Recover {
+            attempt: done + 1,
+            policy,
+        }
     } else {
         PolicyStep::End { policy }
     }
@@ -110,8 +121,20 @@ impl PolicyStep {
     pub const fn name(self) -> &'static str {
         match self {
             Self::Recover { .. } => "recover",
-            Self::End { policy: RecoveryPolicy { end: EndState::Held, .. } } => "hold",
-            Self::End { policy: RecoveryPolicy { end: EndState::GivenUp, .. } } => "give-up",
+            Self::End {
+                policy:
+                    RecoveryPolicy {
+                        end: EndState::Held,
+                        ..
+                    },
+            } => "hold",
+            Self::End {
+                policy:
+                    RecoveryPolicy {
+                        end: EndState::GivenUp,
+                        ..
+                    },
+            } => "give-up",
         }
     }
 
@@ -166,16 +189,26 @@ mod tests {
     #[test]
     fn each_scan_takes_more_dead_letters_up_to_the_largest() {
         // Scans take 50, 250, 450, .. 1850, and 2000 from the eleventh on.
-        for (count, minutes) in
-            [(1, 10), (50, 10), (51, 20), (300, 20), (301, 30), (9_500, 100), (13_501, 130)]
-        {
+        for (count, minutes) in [
+            (1, 10),
+            (50, 10),
+            (51, 20),
+            (300, 20),
+            (301, 30),
+            (9_500, 100),
+            (13_501, 130),
+        ] {
             assert_eq!(longest_wait(count).as_secs() / 60, minutes, "{count}");
         }
     }
 
     fn numbers(reason: i32) -> (i32, u64, EndState) {
         let policy = policy(FailureReason::from_i32(reason));
-        (policy.max_attempts, policy.cooldown.as_secs() / 60, policy.end)
+        (
+            policy.max_attempts,
+            policy.cooldown.as_secs() / 60,
+            policy.end,
+        )
     }
 
     #[test]
@@ -210,12 +243,16 @@ mod tests {
 
     #[test]
     fn steps_end_when_the_recoveries_are_used_up() {
-        let names = |reason, upto| -> Vec<_> { (0..upto).map(|n| next_step(reason, n).name()).collect() };
+        let names =
+            |reason, upto| -> Vec<_> { (0..upto).map(|n| next_step(reason, n).name()).collect() };
         assert_eq!(
             names(FailureReason::THROTTLED, 5),
             ["recover", "recover", "recover", "give-up", "give-up"]
         );
-        assert_eq!(names(FailureReason::MAX_ATTEMPTS_EXCEEDED, 2), ["recover", "hold"]);
+        assert_eq!(
+            names(FailureReason::MAX_ATTEMPTS_EXCEEDED, 2),
+            ["recover", "hold"]
+        );
         assert_eq!(names(FailureReason::VALIDATION_ERROR, 1), ["hold"]);
         assert_eq!(next_step(FailureReason::THROTTLED, -3).name(), "recover");
     }

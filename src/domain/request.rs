@@ -28,7 +28,9 @@ impl CommandParts {
     }
 
     pub fn has(&self, flag: &str) -> bool {
-        self.options.iter().any(|option| option.split('=').next() == Some(flag))
+        self.options
+            .iter()
+            .any(|option| option.split('=').next() == Some(flag))
     }
 }
 

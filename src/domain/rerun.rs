@@ -80,9 +80,15 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
         return vec![purged(purge)];
     }
     // A row that is restored in place doesn't pass through the service's store, and fails no worse than it did before.
-    let futile =
-        if route == Route::InPlace { None } else { closed_stream(evidence).or_else(|| body_gone(evidence)) };
-    [futile, completed(evidence), superseded(evidence, route)].into_iter().flatten().collect()
+    let futile = if route == Route::InPlace {
+        None
+    } else {
+        closed_stream(evidence).or_else(|| body_gone(evidence))
+    };
+    [futile, completed(evidence), superseded(evidence, route)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Objects to bringing back anything of a purged stream, even as a dead letter.
@@ -103,7 +109,11 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
     match later {
         LaterRan::Yes => {
             let message = format!("newer messages in its stream have already run: {evidence}");
-            Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
+            Some(Objection::unless(
+                ALLOW_OUT_OF_ORDER,
+                "out-of-order",
+                message,
+            ))
         }
         LaterRan::Unknown if route == Route::Replay => {
             let message = format!("newer messages in its stream may have already run: {evidence}");
@@ -129,10 +139,14 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         WorkTable::Perspective => false,
     };
     if let (true, Some(sealed_at)) = (is_appended, stream.sealed_at) {
-        let message = format!("its stream was sealed at {} and accepts no more events", sealed_at.rfc3339());
+        let message = format!(
+            "its stream was sealed at {} and accepts no more events",
+            sealed_at.rfc3339()
+        );
         return Some(Objection::new("stream-sealed", message));
     }
-    let needs_events = is_appended || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored);
+    let needs_events =
+        is_appended || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored);
     if !needs_events || !stream.archived.unwrap_or(evidence.awaits_restore) {
         return None;
     }
@@ -144,14 +158,18 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         ),
         Some(Restore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");
-            let message = format!("restoring its stream from the archive failed ({error}); {restore_it}");
+            let message =
+                format!("restoring its stream from the archive failed ({error}); {restore_it}");
             Objection::new("restore-failed", message)
         }
         None if stream.archived.is_none() => Objection::new(
             "awaits-restore",
             "its stream was archived, and whizbang can't tell whether it has been restored",
         ),
-        None => Objection::new("stream-archived", format!("its stream is archived; {restore_it}")),
+        None => Objection::new(
+            "stream-archived",
+            format!("its stream is archived; {restore_it}"),
+        ),
     })
 }
 
@@ -178,7 +196,9 @@ fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
         Route::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,
         Route::Recovery => false,
     };
-    let message =
-        format!("the newer event {event_id} supersedes it, and running it would bring back the old state");
-    (!(waits && keeps_position)).then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
+    let message = format!(
+        "the newer event {event_id} supersedes it, and running it would bring back the old state"
+    );
+    (!(waits && keeps_position))
+        .then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
 }

@@ -55,7 +55,9 @@ pub struct StepAccess {
 impl Step {
     /// Whether this result counts as success.
     pub fn allows(&self, ran: &StepOutput) -> bool {
-        ran.exit == 0 || self.allow.contains(&ran.exit) || (self.allow_skipped && ran.only_skipped())
+        ran.exit == 0
+            || self.allow.contains(&ran.exit)
+            || (self.allow_skipped && ran.only_skipped())
     }
 }
 
@@ -85,7 +87,11 @@ impl StepOutput {
         let number = |key: &str| self.summary.get(key).and_then(Value::as_i64);
         let skipped = number("skipped").is_some_and(|skipped| skipped > 0);
         let partial = [ExitStatus::Conflict as u8, ExitStatus::Partial as u8].contains(&self.exit);
-        partial && skipped && ["failed", "pending"].iter().all(|key| number(key).is_none_or(|left| left == 0))
+        partial
+            && skipped
+            && ["failed", "pending"]
+                .iter()
+                .all(|key| number(key).is_none_or(|left| left == 0))
     }
 }
 
@@ -97,7 +103,9 @@ impl Condition {
             step: self.step.clone(),
             exit: BTreeSet::new(),
             rows: None,
-            summary: matched.map(|(key, comparison)| (key.clone(), *comparison)).collect(),
+            summary: matched
+                .map(|(key, comparison)| (key.clone(), *comparison))
+                .collect(),
         }
     }
 
@@ -111,26 +119,37 @@ impl Condition {
         }
         if let Some(rows) = self.rows {
             let found = ran.rows.ok_or_else(|| {
-                format!("step `{}` produced no report, so its rows can't be counted", self.step)
+                format!(
+                    "step `{}` produced no report, so its rows can't be counted",
+                    self.step
+                )
             })?;
             if !rows.holds(found) {
                 return Ok(false);
             }
         }
         for (key, comparison) in &self.summary {
-            let found = ran.summary.get(key).and_then(Value::as_i64).ok_or_else(|| {
-                let known: Vec<&str> = ran
-                    .summary
-                    .iter()
-                    .filter(|(_, value)| value.is_i64())
-                    .map(|(key, _)| key.as_str())
-                    .collect();
-                let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                format!(
-                    "the summary of step `{}` has no number named `{key}` (available: {known})",
-                    self.step
-                )
-            })?;
+            let found = ran
+                .summary
+                .get(key)
+                .and_then(Value::as_i64)
+                .ok_or_else(|| {
+                    let known: Vec<&str> = ran
+                        .summary
+                        .iter()
+                        .filter(|(_, value)| value.is_i64())
+                        .map(|(key, _)| key.as_str())
+                        .collect();
+                    let known = if known.is_empty() {
+                        "none".to_owned()
+                    } else {
+                        known.join(", ")
+                    };
+                    format!(
+                        "the summary of step `{}` has no number named `{key}` (available: {known})",
+                        self.step
+                    )
+                })?;
             if !comparison.holds(found) {
                 return Ok(false);
             }
@@ -158,7 +177,10 @@ impl Comparison {
     }
 
     pub const fn equal_to(number: i64) -> Self {
-        Self { allowed: (false, true, false), number }
+        Self {
+            allowed: (false, true, false),
+            number,
+        }
     }
 }
 
@@ -183,9 +205,9 @@ impl FromStr for Comparison {
             .unwrap_or((text, (false, true, false)));
         match rest.trim().parse() {
             Ok(number) => Ok(Self { allowed, number }),
-            Err(_) => {
-                Err(format!("invalid comparison `{text}`; use a form such as \">0\", \"<=10\", \"!=3\" or 5"))
-            }
+            Err(_) => Err(format!(
+                "invalid comparison `{text}`; use a form such as \">0\", \"<=10\", \"!=3\" or 5"
+            )),
         }
     }
 }
@@ -222,7 +244,10 @@ pub fn exit_of(step: &Step, ran: &StepOutput) -> ExitStatus {
         return ExitStatus::Ok;
     }
     let exit = ran.exit;
-    let ours = ExitStatus::ALL.into_iter().map(|(status, _)| status).find(|status| *status as u8 == exit);
+    let ours = ExitStatus::ALL
+        .into_iter()
+        .map(|(status, _)| status)
+        .find(|status| *status as u8 == exit);
     match ours {
         Some(status) if step.run.first().is_none_or(|word| word != "check") => status,
         _ => ExitStatus::Failed,
@@ -280,7 +305,10 @@ mod tests {
             step: "a".to_owned(),
             exit: exit.iter().copied().collect(),
             rows: rows.map(|text| text.parse().unwrap()),
-            summary: summary.iter().map(|(key, text)| ((*key).to_owned(), text.parse().unwrap())).collect(),
+            summary: summary
+                .iter()
+                .map(|(key, text)| ((*key).to_owned(), text.parse().unwrap()))
+                .collect(),
         }
     }
 
@@ -298,7 +326,11 @@ mod tests {
         ] {
             let comparison: Comparison = text.parse().unwrap();
             assert_eq!(
-                (comparison.holds(4), comparison.holds(5), comparison.holds(6)),
+                (
+                    comparison.holds(4),
+                    comparison.holds(5),
+                    comparison.holds(6)
+                ),
                 (less, equal, greater),
                 "{text}"
             );
@@ -311,18 +343,32 @@ mod tests {
     #[test]
     fn a_condition_holds_if_all_its_parts_do() {
         let summary = json!({"matched": 3, "skipped": 0, "name": "x"});
-        let ran = StepOutput { exit: 3, rows: Some(2), summary: summary.as_object().cloned().unwrap() };
+        let ran = StepOutput {
+            exit: 3,
+            rows: Some(2),
+            summary: summary.as_object().cloned().unwrap(),
+        };
         for (condition, expected) in [
             (condition(&[], None, &[]), true),
             (condition(&[3, 0], None, &[]), true),
             (condition(&[0], None, &[]), false),
             (condition(&[], Some(">1"), &[]), true),
             (condition(&[], Some(">2"), &[]), false),
-            (condition(&[3], Some("2"), &[("matched", ">0"), ("skipped", "0")]), true),
-            (condition(&[3], Some("2"), &[("matched", ">0"), ("skipped", ">0")]), false),
+            (
+                condition(&[3], Some("2"), &[("matched", ">0"), ("skipped", "0")]),
+                true,
+            ),
+            (
+                condition(&[3], Some("2"), &[("matched", ">0"), ("skipped", ">0")]),
+                false,
+            ),
         ] {
             assert_eq!(condition.holds(Some(&ran)), Ok(expected), "{condition:?}");
-            assert_eq!(condition.holds(None), Ok(false), "nothing holds of what was not run");
+            assert_eq!(
+                condition.holds(None),
+                Ok(false),
+                "nothing holds of what was not run"
+            );
         }
     }
 
@@ -334,10 +380,18 @@ mod tests {
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
         };
         assert!(
-            condition(&[], Some(">0"), &[]).holds(Some(&ran)).unwrap_err().contains("produced no report")
+            condition(&[], Some(">0"), &[])
+                .holds(Some(&ran))
+                .unwrap_err()
+                .contains("produced no report")
         );
-        let unknown = condition(&[], None, &[("x", ">0")]).holds(Some(&ran)).unwrap_err();
-        assert!(unknown.contains("no number named `x` (available: done)"), "{unknown}");
+        let unknown = condition(&[], None, &[("x", ">0")])
+            .holds(Some(&ran))
+            .unwrap_err();
+        assert!(
+            unknown.contains("no number named `x` (available: done)"),
+            "{unknown}"
+        );
     }
 
     #[test]
@@ -352,23 +406,53 @@ mod tests {
             ("check", &[][..], 2, ExitStatus::Failed),
             ("check", &[1][..], 1, ExitStatus::Ok),
         ] {
-            let ran = StepOutput { exit, ..StepOutput::default() };
-            assert_eq!(exit_of(&step(&[run], allow), &ran), expected, "{run} {exit}");
+            let ran = StepOutput {
+                exit,
+                ..StepOutput::default()
+            };
+            assert_eq!(
+                exit_of(&step(&[run], allow), &ran),
+                expected,
+                "{run} {exit}"
+            );
         }
     }
 
     #[test]
     fn a_step_may_skip_items_and_nothing_else() {
-        let step = Step { allow_skipped: true, ..step(&["replay"], &[]) };
+        let step = Step {
+            allow_skipped: true,
+            ..step(&["replay"], &[])
+        };
         for (exit, summary, allowed) in [
-            (6, json!({"done": 0, "skipped": 2, "failed": 0, "pending": 0}), true),
-            (3, json!({"done": 1, "skipped": 2, "failed": 0, "pending": 0}), true),
-            (3, json!({"done": 1, "skipped": 2, "failed": 1, "pending": 0}), false),
-            (3, json!({"done": 1, "skipped": 2, "failed": 0, "pending": 4}), false),
+            (
+                6,
+                json!({"done": 0, "skipped": 2, "failed": 0, "pending": 0}),
+                true,
+            ),
+            (
+                3,
+                json!({"done": 1, "skipped": 2, "failed": 0, "pending": 0}),
+                true,
+            ),
+            (
+                3,
+                json!({"done": 1, "skipped": 2, "failed": 1, "pending": 0}),
+                false,
+            ),
+            (
+                3,
+                json!({"done": 1, "skipped": 2, "failed": 0, "pending": 4}),
+                false,
+            ),
             (6, json!({}), false),
             (8, json!({"skipped": 2}), false),
         ] {
-            let ran = StepOutput { exit, rows: None, summary: summary.as_object().cloned().unwrap() };
+            let ran = StepOutput {
+                exit,
+                rows: None,
+                summary: summary.as_object().cloned().unwrap(),
+            };
             assert_eq!(step.allows(&ran), allowed, "{exit} {summary}");
         }
     }
@@ -376,12 +460,21 @@ mod tests {
     #[test]
     fn the_worst_exit_code_is_that_of_the_runbook() {
         let all = ExitStatus::ALL.map(|(status, _)| status);
-        assert!(all.iter().all(|status| WORST_FIRST.contains(status)), "each has its place");
+        assert!(
+            all.iter().all(|status| WORST_FIRST.contains(status)),
+            "each has its place"
+        );
         for (pair, expected) in [
             ([ExitStatus::Ok, ExitStatus::Empty], ExitStatus::Empty),
-            ([ExitStatus::Partial, ExitStatus::Conflict], ExitStatus::Conflict),
+            (
+                [ExitStatus::Partial, ExitStatus::Conflict],
+                ExitStatus::Conflict,
+            ),
             ([ExitStatus::Bug, ExitStatus::Unavailable], ExitStatus::Bug),
-            ([ExitStatus::Interrupted, ExitStatus::Conflict], ExitStatus::Interrupted),
+            (
+                [ExitStatus::Interrupted, ExitStatus::Conflict],
+                ExitStatus::Interrupted,
+            ),
         ] {
             assert_eq!(worst(pair), expected, "{pair:?}");
         }

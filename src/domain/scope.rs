@@ -39,8 +39,10 @@ impl Scope {
         match self {
             Self::Only => Ok(None),
             Self::Named(schemas) if schemas.len() == 1 => Ok(Some(&schemas[0])),
-            Self::Named(_) | Self::All => Err(Error::usage("this command works on one service at a time")
-                .hint("choose one with `--schema`")),
+            Self::Named(_) | Self::All => {
+                Err(Error::usage("this command works on one service at a time")
+                    .hint("choose one with `--schema`"))
+            }
         }
     }
 }

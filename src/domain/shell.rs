@@ -77,13 +77,17 @@ impl CommandLine {
 
     /// Moves `flag` and the words after it to the end of the flags, behind `text`.
     pub fn insert_before(&mut self, flag: &str, text: &str) {
-        let rest = self.words.split_off(self.position(flag).unwrap_or(self.words.len()));
+        let rest = self
+            .words
+            .split_off(self.position(flag).unwrap_or(self.words.len()));
         self.push(text);
         self.words.extend(rest);
     }
 
     fn position(&self, flag: &str) -> Option<usize> {
-        self.words.iter().position(|word| word.split('=').next() == Some(flag))
+        self.words
+            .iter()
+            .position(|word| word.split('=').next() == Some(flag))
     }
 
     pub fn text(&self) -> String {
@@ -102,7 +106,9 @@ fn split(text: &str) -> Vec<&str> {
         escaped = c == '\\' && !quoted;
         c == ' ' && !quoted
     };
-    text.split(is_separator).filter(|word| !word.is_empty()).collect()
+    text.split(is_separator)
+        .filter(|word| !word.is_empty())
+        .collect()
 }
 
 #[cfg(test)]
@@ -119,9 +125,18 @@ mod tests {
     #[test]
     fn a_value_is_never_read_as_a_flag() {
         let dash = quote("-1");
-        assert_eq!(arranged(&format!("list --tenant {dash}")), "list --tenant='-1' --schema s");
-        assert_eq!(arranged(&format!("find {dash} --in work")), "find --in work --schema s -- '-1'");
-        assert_eq!(arranged("find --in work -- -1"), "find --in work --schema s -- -1");
+        assert_eq!(
+            arranged(&format!("list --tenant {dash}")),
+            "list --tenant='-1' --schema s"
+        );
+        assert_eq!(
+            arranged(&format!("find {dash} --in work")),
+            "find --in work --schema s -- '-1'"
+        );
+        assert_eq!(
+            arranged("find --in work -- -1"),
+            "find --in work --schema s -- -1"
+        );
         let text = quote("it's  --reason -- '-x");
         assert_eq!(
             arranged(&format!("find {text} --reason r")),
@@ -131,8 +146,13 @@ mod tests {
 
     #[test]
     fn typed_flags_stay_flags() {
-        let typed = ["hold", "--yes", "--tenant=-1", "--type=a b"].map(quote_argument).join(" ");
-        assert_eq!(arranged(&typed), "hold --yes --tenant='-1' --type='a b' --schema s");
+        let typed = ["hold", "--yes", "--tenant=-1", "--type=a b"]
+            .map(quote_argument)
+            .join(" ");
+        assert_eq!(
+            arranged(&typed),
+            "hold --yes --tenant='-1' --type='a b' --schema s"
+        );
     }
 
     #[test]

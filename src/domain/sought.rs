@@ -26,10 +26,21 @@ pub struct Search {
 impl Search {
     /// Returns `None` if there is nothing to search for.
     pub fn new(words: &[String], tenant: Option<String>) -> Option<Self> {
-        let words = if words.is_empty() { tenant.as_slice() } else { words };
+        let words = if words.is_empty() {
+            tenant.as_slice()
+        } else {
+            words
+        };
         let phrase = SearchText::new(&words.join(" "))?;
-        let words = words.iter().filter_map(|word| SearchText::new(word)).collect();
-        Some(Self { phrase, words, tenant })
+        let words = words
+            .iter()
+            .filter_map(|word| SearchText::new(word))
+            .collect();
+        Some(Self {
+            phrase,
+            words,
+            tenant,
+        })
     }
 
     pub fn admits_tenant(&self, tenant: Option<&str>) -> bool {
@@ -39,9 +50,19 @@ impl Search {
 
 /// The tenant in a message's saved scope, or else in the last current hop of its envelope (facts §3.6).
 pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
-    let hops = envelope.and_then(|envelope| envelope["h"].as_array()).into_iter().flatten();
-    let of_hops = hops.filter(|hop| hop["ty"] != 1).filter_map(|hop| hop.pointer("/sc/v/Sc")).next_back();
-    Some(scope.filter(|scope| !scope.is_null()).or(of_hops)?["t"].as_str()?.to_owned())
+    let hops = envelope
+        .and_then(|envelope| envelope["h"].as_array())
+        .into_iter()
+        .flatten();
+    let of_hops = hops
+        .filter(|hop| hop["ty"] != 1)
+        .filter_map(|hop| hop.pointer("/sc/v/Sc"))
+        .next_back();
+    Some(
+        scope.filter(|scope| !scope.is_null()).or(of_hops)?["t"]
+            .as_str()?
+            .to_owned(),
+    )
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,7 +93,10 @@ impl SearchText {
     pub fn new(text: &str) -> Option<Self> {
         let text = text.trim();
         let usable = !text.is_empty() && !text.contains('\0');
-        usable.then(|| Self { text: text.to_owned(), lower: text.to_lowercase() })
+        usable.then(|| Self {
+            text: text.to_owned(),
+            lower: text.to_lowercase(),
+        })
     }
 
     pub fn text(&self) -> &str {
@@ -98,27 +122,45 @@ impl SearchText {
     /// The longest part that every match contains, in JSON or not, once its ASCII letters are in lower case. It may be
     /// empty.
     pub fn plain_part(&self) -> String {
-        let parts = self.text.split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'));
-        parts.max_by_key(|part| part.len()).unwrap_or_default().to_ascii_lowercase()
+        let parts = self
+            .text
+            .split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'));
+        parts
+            .max_by_key(|part| part.len())
+            .unwrap_or_default()
+            .to_ascii_lowercase()
     }
 
     fn whole(&self, text: &str) -> String {
         let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
-        let mut pattern = if digit(self.text.chars().next()) { "(^|[^0-9])" } else { "" }.to_owned();
+        let mut pattern = if digit(self.text.chars().next()) {
+            "(^|[^0-9])"
+        } else {
+            ""
+        }
+        .to_owned();
         for c in text.chars() {
             if c.is_ascii_punctuation() {
                 pattern.push('\\');
             }
             pattern.push(c);
         }
-        pattern + if digit(self.text.chars().next_back()) { "([^0-9]|$)" } else { "" }
+        pattern
+            + if digit(self.text.chars().next_back()) {
+                "([^0-9]|$)"
+            } else {
+                ""
+            }
     }
 
     pub fn is_in(&self, text: &str) -> bool {
         let text = text.to_lowercase();
         let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
         text.match_indices(&self.lower).any(|(at, found)| {
-            let (before, after) = (text[..at].chars().next_back(), text[at + found.len()..].chars().next());
+            let (before, after) = (
+                text[..at].chars().next_back(),
+                text[at + found.len()..].chars().next(),
+            );
             !(digit(found.chars().next()) && digit(before)
                 || digit(found.chars().next_back()) && digit(after))
         })
@@ -132,27 +174,43 @@ impl SearchText {
             .into_iter()
             .filter_map(|(path, value)| {
                 // A dead letter's event is in the event store, which `--where` does not search.
-                let of_event = document == Document::Envelope && path.first().is_some_and(|key| key == EVENT);
+                let of_event =
+                    document == Document::Envelope && path.first().is_some_and(|key| key == EVENT);
                 let value = value.filter(|_| !of_event);
-                Some(TextMatch { path: path_text(&named(document, path)?), value })
+                Some(TextMatch {
+                    path: path_text(&named(document, path)?),
+                    value,
+                })
             })
             .min_by_key(|found| found.value.is_none())
     }
 
-    fn look(&self, value: &Value, path: &mut Vec<String>, found: &mut Vec<(Vec<String>, Option<String>)>) {
+    fn look(
+        &self,
+        value: &Value,
+        path: &mut Vec<String>,
+        found: &mut Vec<(Vec<String>, Option<String>)>,
+    ) {
         let mut below = |key: String, value: &Value| {
             path.push(key);
             self.look(value, path, found);
             path.pop();
         };
         match value {
-            Value::Object(object) => object.iter().for_each(|(key, value)| below(key.clone(), value)),
+            Value::Object(object) => object
+                .iter()
+                .for_each(|(key, value)| below(key.clone(), value)),
             Value::Array(items) => {
-                items.iter().enumerate().for_each(|(index, value)| below(index.to_string(), value));
+                items
+                    .iter()
+                    .enumerate()
+                    .for_each(|(index, value)| below(index.to_string(), value));
             }
             Value::Null | Value::Bool(_) => {}
             leaf => {
-                let text = leaf.as_str().map_or_else(|| leaf.to_string(), str::to_owned);
+                let text = leaf
+                    .as_str()
+                    .map_or_else(|| leaf.to_string(), str::to_owned);
                 let alone = text.to_lowercase() == self.lower;
                 // Ignore chance matches of a short number inside an id or a time.
                 let by_chance = || Uuid::try_parse(&text).is_ok() || is_time(&text);
@@ -165,7 +223,8 @@ impl SearchText {
 }
 
 fn is_time(text: &str) -> bool {
-    text.len() >= "2026-12-22T22:00:00".len() && text.parse::<super::tools::time_input::TypedTime>().is_ok()
+    text.len() >= "2026-12-22T22:00:00".len()
+        && text.parse::<super::tools::time_input::TypedTime>().is_ok()
 }
 
 /// The path in `--where` syntax, or `None` if it only duplicates another place.
@@ -221,14 +280,17 @@ mod tests {
             let found = sought(text).place(Document::Envelope, &envelope)?;
             Some((found.path, found.value))
         };
-        let found = |path: &str, value: Option<&str>| Some((path.to_owned(), value.map(str::to_owned)));
+        let found =
+            |path: &str, value: Option<&str>| Some((path.to_owned(), value.map(str::to_owned)));
         assert_eq!(place("4711"), found("payload.orderNumber", Some("4711")));
         assert_eq!(place("order 4711"), found("payload.note", None));
         assert_eq!(place("ACME"), found("scope.t", Some("acme")));
         assert_eq!(place("a-1"), found("payload.items.0.sku", Some("A-1")));
         assert_eq!(place("7000"), None);
         let of_projection = json!({"event": {"orderNumber": 4711}});
-        let at = sought("4711").place(Document::Envelope, &of_projection).unwrap();
+        let at = sought("4711")
+            .place(Document::Envelope, &of_projection)
+            .unwrap();
         assert_eq!((at.path.as_str(), at.value), ("event.orderNumber", None));
     }
 

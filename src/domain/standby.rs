@@ -16,18 +16,29 @@ pub struct Standby {
 impl Standby {
     pub fn is_current(self) -> bool {
         !self.paused
-            && self.lag_seconds.zip(MAX_LAG_SECONDS.parse().ok()).is_some_and(|(lag, max)| lag <= max)
+            && self
+                .lag_seconds
+                .zip(MAX_LAG_SECONDS.parse().ok())
+                .is_some_and(|(lag, max)| lag <= max)
     }
 }
 
 impl fmt::Display for Standby {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if self.paused { "this standby has paused WAL replay and " } else { "this standby " })?;
+        f.write_str(if self.paused {
+            "this standby has paused WAL replay and "
+        } else {
+            "this standby "
+        })?;
         match self.lag_seconds.map(i64::unsigned_abs) {
             None => f.write_str("has an unknown lag"),
             Some(0) => f.write_str("is up to date"),
             Some(lag) => {
-                write!(f, "is up to {} behind", humantime::format_duration(Duration::from_secs(lag)))
+                write!(
+                    f,
+                    "is up to {} behind",
+                    humantime::format_duration(Duration::from_secs(lag))
+                )
             }
         }
     }

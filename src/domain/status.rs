@@ -11,7 +11,12 @@ use super::tools::numbered::{Names, numbered};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageStatus(i32);
 
-const BITS: [(i32, &str); 4] = [(1, "stored"), (2, "event-stored"), (4, "published"), (32_768, "failed")];
+const BITS: [(i32, &str); 4] = [
+    (1, "stored"),
+    (2, "event-stored"),
+    (4, "published"),
+    (32_768, "failed"),
+];
 
 impl MessageStatus {
     /// A failure was reported. This bit alone does not stop a claim.
@@ -38,8 +43,11 @@ impl MessageStatus {
     /// Names of the set bits in ascending order; bits unknown here come last, as `bits-0x..`.
     pub fn names(self) -> Vec<String> {
         let known = BITS.iter().fold(0, |all, (bit, _)| all | bit);
-        let mut names: Vec<String> =
-            BITS.iter().filter(|(bit, _)| self.0 & bit != 0).map(|(_, name)| (*name).to_owned()).collect();
+        let mut names: Vec<String> = BITS
+            .iter()
+            .filter(|(bit, _)| self.0 & bit != 0)
+            .map(|(_, name)| (*name).to_owned())
+            .collect();
         let rest = self.0 & !known;
         if rest != 0 {
             names.push(format!("bits-{rest:#x}"));
@@ -51,7 +59,11 @@ impl MessageStatus {
 impl fmt::Display for MessageStatus {
     /// `stored, failed`; `none` where no bit is set.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0 == 0 { f.pad("none") } else { f.pad(&self.names().join(", ")) }
+        if self.0 == 0 {
+            f.pad("none")
+        } else {
+            f.pad(&self.names().join(", "))
+        }
     }
 }
 
@@ -109,7 +121,12 @@ pub struct Disposition(i32);
 static DISPOSITION_NAMES: Names = Names {
     what: "disposition",
     prefix: "disposition",
-    entries: &[(0, "none"), (1, "retry-now"), (2, "hold-indefinitely"), (3, "mark-permanently-failed")],
+    entries: &[
+        (0, "none"),
+        (1, "retry-now"),
+        (2, "hold-indefinitely"),
+        (3, "mark-permanently-failed"),
+    ],
 };
 
 numbered!(Disposition, DISPOSITION_NAMES);
@@ -132,7 +149,10 @@ mod tests {
 
     #[test]
     fn status_bits_read_as_a_list() {
-        assert_eq!(MessageStatus::from_bits(32_769).to_string(), "stored, failed");
+        assert_eq!(
+            MessageStatus::from_bits(32_769).to_string(),
+            "stored, failed"
+        );
         assert_eq!(MessageStatus::from_bits(0).to_string(), "none");
         assert_eq!(
             MessageStatus::from_bits(7 | 64).to_string(),
@@ -157,13 +177,19 @@ mod tests {
         assert_eq!("2".parse(), Ok(RecoveryStatus::HELD));
         assert_eq!(RecoveryStatus::from_i32(9).to_string(), "status-9");
         let error = "open".parse::<RecoveryStatus>().unwrap_err().to_string();
-        assert!(error.contains("pending, recovering, held, recovered, given-up"), "{error}");
+        assert!(
+            error.contains("pending, recovering, held, recovered, given-up"),
+            "{error}"
+        );
     }
 
     #[test]
     fn disposition_keeps_unknown_numbers() {
         assert_eq!(Disposition::from_i32(7).to_string(), "disposition-7");
-        assert_eq!("hold-indefinitely".parse(), Ok(Disposition::HOLD_INDEFINITELY));
+        assert_eq!(
+            "hold-indefinitely".parse(),
+            Ok(Disposition::HOLD_INDEFINITELY)
+        );
     }
 
     proptest! {

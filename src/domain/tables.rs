@@ -6,7 +6,9 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 /// A table of work rows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum WorkTable {
     /// Messages to publish.
@@ -50,7 +52,9 @@ impl WorkTable {
 
 /// Where a dead letter came from: the text of `source_table` (facts §1.9). A newer service may store a text
 /// that is not among these; keep such a text beside this type.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum SourceTable {
     /// An outbox row.
@@ -146,13 +150,19 @@ mod tests {
         for table in SourceTable::ALL {
             assert_eq!(SourceTable::from_str(table.name(), false), Ok(table));
             assert_eq!(SourceTable::from_str(table.wh_name(), false), Ok(table));
-            assert_eq!(serde_json::to_string(&table).unwrap(), format!("\"{table}\""));
+            assert_eq!(
+                serde_json::to_string(&table).unwrap(),
+                format!("\"{table}\"")
+            );
             assert_eq!(SourceTable::from_wh_name(table.wh_name()), Some(table));
         }
         for table in WorkTable::ALL {
             assert_eq!(WorkTable::from_str(table.name(), false), Ok(table));
             assert_eq!(WorkTable::from_str(table.wh_name(), false), Ok(table));
-            assert_eq!(serde_json::to_string(&table).unwrap(), format!("\"{table}\""));
+            assert_eq!(
+                serde_json::to_string(&table).unwrap(),
+                format!("\"{table}\"")
+            );
             assert_eq!(WorkTable::from_wh_name(table.wh_name()), Some(table));
             assert_eq!(SourceTable::from(table).work_table(), Some(table));
         }

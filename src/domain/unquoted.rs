@@ -8,24 +8,39 @@ use crate::error::Error;
 ///
 /// `is_wrong` says whether a word is invalid in its position.
 pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error> {
-    let at = argv.iter().position(|word| word == "--reason" || word.starts_with("--reason="))?;
+    let at = argv
+        .iter()
+        .position(|word| word == "--reason" || word.starts_with("--reason="))?;
     let (first, behind) = match argv[at].strip_prefix("--reason=") {
         Some(first) => (first, &argv[at + 1..]),
-        None => argv[at + 1..].split_first().map(|(first, behind)| (first.as_str(), behind))?,
+        None => argv[at + 1..]
+            .split_first()
+            .map(|(first, behind)| (first.as_str(), behind))?,
     };
     // Ids may be given as a list or as a file.
-    let has_id = |word: &str| word.split([',', ';', '|', ' ', '\n']).any(|part| parse_uuid(part).is_ok());
+    let has_id = |word: &str| {
+        word.split([',', ';', '|', ' ', '\n'])
+            .any(|part| parse_uuid(part).is_ok())
+    };
     let is_lost = |word: &&str| !word.starts_with(['-', '@']) && !has_id(word);
-    let lost: Vec<&str> = behind.iter().map(String::as_str).take_while(is_lost).collect();
-    let wrong = lost.first().filter(|word| !first.contains(char::is_whitespace) && is_wrong(word))?;
+    let lost: Vec<&str> = behind
+        .iter()
+        .map(String::as_str)
+        .take_while(is_lost)
+        .collect();
+    let wrong = lost
+        .first()
+        .filter(|word| !first.contains(char::is_whitespace) && is_wrong(word))?;
     // A word with digits is probably a truncated id, which has its own error.
     if wrong.contains(|letter: char| letter.is_ascii_digit()) {
         return None;
     }
     let whole = quote(&format!("{first} {}", lost.join(" ")));
     Some(
-        Error::usage(format!("'{wrong}' looks like part of the reason, which must be quoted"))
-            .hint(format!("use `--reason {whole}`")),
+        Error::usage(format!(
+            "'{wrong}' looks like part of the reason, which must be quoted"
+        ))
+        .hint(format!("use `--reason {whole}`")),
     )
 }
 
@@ -41,16 +56,41 @@ mod tests {
             reason(&argv, |word| word == "called").map(|error| error.hints().concat())
         };
         let hint = Some("use `--reason 'customer called twice'`".to_owned());
-        assert_eq!(hint_for(&["replay", ID, "--reason", "customer", "called", "twice", "--yes"]), hint);
-        assert_eq!(hint_for(&["replay", "--reason", "customer", "called", "twice", ID]), hint);
-        assert_eq!(hint_for(&["replay", "--reason", "the customer", "called"]), None);
-        assert_eq!(hint_for(&["replay", "called", "--reason", "customer", ID]), None);
+        assert_eq!(
+            hint_for(&[
+                "replay", ID, "--reason", "customer", "called", "twice", "--yes"
+            ]),
+            hint
+        );
+        assert_eq!(
+            hint_for(&["replay", "--reason", "customer", "called", "twice", ID]),
+            hint
+        );
+        assert_eq!(
+            hint_for(&["replay", "--reason", "the customer", "called"]),
+            None
+        );
+        assert_eq!(
+            hint_for(&["replay", "called", "--reason", "customer", ID]),
+            None
+        );
         assert_eq!(hint_for(&["replay", "--reason"]), None);
-        assert_eq!(hint_for(&["replay", "--reason=customer", "called", "twice", ID]), hint);
+        assert_eq!(
+            hint_for(&["replay", "--reason=customer", "called", "twice", ID]),
+            hint
+        );
         let list = format!("{ID},{ID}");
-        for ids in [&["called", "@ids.txt"][1..], &[&list], &[&list, "called"], &["01980c7e-3f5a", "called"]]
-        {
-            assert_eq!(hint_for(&[&["replay", "--reason", "customer"], ids].concat()), None, "{ids:?}");
+        for ids in [
+            &["called", "@ids.txt"][1..],
+            &[&list],
+            &[&list, "called"],
+            &["01980c7e-3f5a", "called"],
+        ] {
+            assert_eq!(
+                hint_for(&[&["replay", "--reason", "customer"], ids].concat()),
+                None,
+                "{ids:?}"
+            );
         }
     }
 }

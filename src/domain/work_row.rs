@@ -75,7 +75,10 @@ impl WorkRow {
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
     pub fn is_waiting_tick(&self) -> bool {
         self.attempts == 0
-            && self.message_type.as_ref().is_some_and(|name| name.contains(super::saga::library::TICK))
+            && self
+                .message_type
+                .as_ref()
+                .is_some_and(|name| name.contains(super::saga::library::TICK))
     }
 
     /// The count that decides dead-lettering: failures if the schema has them, else attempts (facts §1.4).
@@ -85,7 +88,11 @@ impl WorkRow {
 
     /// Which column [`tries`](Self::tries) is.
     pub fn counter(&self) -> Counter {
-        if self.failures.is_some() { Counter::Failures } else { Counter::Attempts }
+        if self.failures.is_some() {
+            Counter::Failures
+        } else {
+            Counter::Attempts
+        }
     }
 
     /// Whether the next claim moves the row to the dead letters without running it, if the service allows `cap` tries.

@@ -79,7 +79,10 @@ pub struct MessageFlags {
 
 /// Adds the condition of `--tenant` to those of `--where`.
 pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> Vec<WhereClause> {
-    conditions.extend(tenant.map(|value| WhereClause { path: vec!["scope".into(), "t".into()], value }));
+    conditions.extend(tenant.map(|value| WhereClause {
+        path: vec!["scope".into(), "t".into()],
+        value,
+    }));
     conditions
 }
 
@@ -88,7 +91,10 @@ type Conditions = Map<String, Value>;
 
 fn all<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
     if !values.is_empty() {
-        given.insert(flag.to_owned(), values.iter().map(ToString::to_string).collect());
+        given.insert(
+            flag.to_owned(),
+            values.iter().map(ToString::to_string).collect(),
+        );
     }
 }
 
@@ -111,8 +117,17 @@ impl MessageFlags {
         all(&mut given, "verdict", &self.verdicts);
         all(&mut given, "error-contains", &self.error_contains);
         all(&mut given, "error-matches", &self.error_matches);
-        one(&mut given, "attempts", self.attempts.map(|attempts| json!([attempts.least, attempts.most])));
-        one(&mut given, "never-attempted", self.never_attempted.then_some(true));
+        one(
+            &mut given,
+            "attempts",
+            self.attempts
+                .map(|attempts| json!([attempts.least, attempts.most])),
+        );
+        one(
+            &mut given,
+            "never-attempted",
+            self.never_attempted.then_some(true),
+        );
         one(&mut given, "older-than", self.older_than.clone());
         one(&mut given, "newer-than", self.newer_than.clone());
         all(&mut given, "where", &self.conditions);
@@ -127,25 +142,44 @@ impl MessageFlags {
             ("type", all(&self.message_types)),
             ("destination", all(&self.destinations)),
             ("perspective", all(&self.perspectives)),
-            ("error-contains", self.error_contains.iter().any(String::is_empty)),
+            (
+                "error-contains",
+                self.error_contains.iter().any(String::is_empty),
+            ),
             ("error-matches", self.error_matches.iter().any(any_error)),
-            ("attempts", self.attempts.is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none())),
+            (
+                "attempts",
+                self.attempts
+                    .is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none()),
+            ),
         ];
-        catch_alls.into_iter().filter_map(|(flag, matches_all)| matches_all.then_some(flag)).collect()
+        catch_alls
+            .into_iter()
+            .filter_map(|(flag, matches_all)| matches_all.then_some(flag))
+            .collect()
     }
 
     /// A flag whose text is empty, so that it matches every error.
     fn empty_flag(&self) -> Option<&'static str> {
-        let flags = [("--error-contains", &self.error_contains), ("--error-matches", &self.error_matches)];
-        let (flag, _) = flags.into_iter().find(|(_, texts)| texts.iter().any(String::is_empty))?;
+        let flags = [
+            ("--error-contains", &self.error_contains),
+            ("--error-matches", &self.error_matches),
+        ];
+        let (flag, _) = flags
+            .into_iter()
+            .find(|(_, texts)| texts.iter().any(String::is_empty))?;
         Some(flag)
     }
 
     /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in a script.
     pub fn refuse_empty_text(&self) -> Result<()> {
-        let Some(flag) = self.empty_flag() else { return Ok(()) };
-        Err(Error::usage(format!("`{flag}` is empty, so it would match every error"))
-            .hint("check the variable that supplies the text, or leave out the flag"))
+        let Some(flag) = self.empty_flag() else {
+            return Ok(());
+        };
+        Err(
+            Error::usage(format!("`{flag}` is empty, so it would match every error"))
+                .hint("check the variable that supplies the text, or leave out the flag"),
+        )
     }
 
     /// A list only warns about an empty text, because it changes nothing by itself.
@@ -156,17 +190,30 @@ impl MessageFlags {
     }
 
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {
-        if self.error_contains.iter().chain(&self.error_matches).any(|text| text.contains('\0')) {
+        if self
+            .error_contains
+            .iter()
+            .chain(&self.error_matches)
+            .any(|text| text.contains('\0'))
+        {
             return Err(Error::usage("the error text can't contain a NUL character"));
         }
-        if self.error_matches.iter().any(|pattern| pattern.len() > MAX_PATTERN_BYTES) {
+        if self
+            .error_matches
+            .iter()
+            .any(|pattern| pattern.len() > MAX_PATTERN_BYTES)
+        {
             return Err(Error::usage(format!(
                 "--error-matches cannot be longer than {MAX_PATTERN_BYTES} bytes"
             )));
         }
         Ok(MessageFilter {
             failure_reasons: self.failure_reasons,
-            message_types: self.message_types.iter().flat_map(Glob::with_last_parts).collect(),
+            message_types: self
+                .message_types
+                .iter()
+                .flat_map(Glob::with_last_parts)
+                .collect(),
             destinations: self.destinations,
             perspectives: self.perspectives,
             stream_ids: self.stream_ids,
@@ -205,7 +252,10 @@ pub struct DeadLetterFlags {
 /// it.
 fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
     let other = |flag: &str| !but.iter().any(|but| but.strip_prefix("--") == Some(flag));
-    let tables = tables.into_iter().filter(|_| other("table")).map(|table| format!(" --table {table}"));
+    let tables = tables
+        .into_iter()
+        .filter(|_| other("table"))
+        .map(|table| format!(" --table {table}"));
     let given = given.iter().filter(|(flag, _)| other(flag));
     let conditions = given.flat_map(|(flag, value)| match value {
         Value::Array(bounds) if flag == "attempts" => match &bounds[..] {
@@ -216,7 +266,9 @@ fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
         },
         Value::Array(values) => {
             let values = values.iter().filter_map(Value::as_str);
-            values.map(|value| format!(" --{flag} {}", quote(value))).collect()
+            values
+                .map(|value| format!(" --{flag} {}", quote(value)))
+                .collect()
         }
         Value::Bool(_) => vec![format!(" --{flag}")],
         Value::String(value) => vec![format!(" --{flag} {}", quote(value))],
@@ -228,7 +280,11 @@ fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
 impl DeadLetterFlags {
     /// Formats all flags except `but`, for a suggested command on the same dead letters.
     pub fn typed(&self, but: &[&str]) -> String {
-        typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
+        typed(
+            self.tables.iter().map(|table| table.name()).collect(),
+            &self.given(),
+            but,
+        )
     }
 
     /// All conditions except the table.
@@ -242,7 +298,9 @@ impl DeadLetterFlags {
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
         let catch_alls = self.messages.catch_alls();
-        self.given().keys().any(|flag| !catch_alls.contains(&flag.as_str()))
+        self.given()
+            .keys()
+            .any(|flag| !catch_alls.contains(&flag.as_str()))
     }
 
     pub fn filter(self, settings: &Settings) -> Result<DeadLetterFilter> {
@@ -278,7 +336,11 @@ pub struct WorkFlags {
 impl WorkFlags {
     /// Formats all flags except `but`, for a suggested command on the same rows.
     pub fn typed(&self, but: &[&str]) -> String {
-        typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
+        typed(
+            self.tables.iter().map(|table| table.name()).collect(),
+            &self.given(),
+            but,
+        )
     }
 
     /// All conditions except the table.
@@ -293,9 +355,16 @@ impl WorkFlags {
     /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
         let mut catch_alls = self.messages.catch_alls();
-        catch_alls.extend(self.handlers.iter().any(Glob::matches_all).then_some("handler"));
+        catch_alls.extend(
+            self.handlers
+                .iter()
+                .any(Glob::matches_all)
+                .then_some("handler"),
+        );
         catch_alls.extend((self.min_attempts == Some(0)).then_some("min-attempts"));
-        self.given().keys().any(|flag| !catch_alls.contains(&flag.as_str()))
+        self.given()
+            .keys()
+            .any(|flag| !catch_alls.contains(&flag.as_str()))
     }
 
     pub fn filter(self, settings: &Settings) -> Result<WorkFilter> {

@@ -71,17 +71,23 @@ impl IdArgs {
         }
         if ids.is_empty() {
             return Err(match wrong.first() {
-                Some(Malformed { line: Some(line), word }) if word.is_empty() => {
+                Some(Malformed {
+                    line: Some(line),
+                    word,
+                }) if word.is_empty() => {
                     Error::usage(format!("no id found on line {line} or any other line"))
                 }
                 Some(Malformed { line, word }) => {
-                    let place = line.map(|line| format!(" on line {line}")).unwrap_or_default();
+                    let place = line
+                        .map(|line| format!(" on line {line}"))
+                        .unwrap_or_default();
                     let error = Error::usage(format!("'{word}'{place} is not a valid id"));
                     match ShortId::parse(word) {
                         Some(_) => error.hint(SHORT_IDS),
-                        None => {
-                            error.hint(format!("search for it with {}", command!("find {}", quote(word))))
-                        }
+                        None => error.hint(format!(
+                            "search for it with {}",
+                            command!("find {}", quote(word))
+                        )),
                     }
                 }
                 None => Error::usage("no ids were given"),
@@ -89,9 +95,15 @@ impl IdArgs {
         }
         warn_of_lines(&wrong, console);
         if duplicates > 0 {
-            console.note(&format!("{} specified more than once; duplicates are ignored", duplicates));
+            console.note(&format!(
+                "{} specified more than once; duplicates are ignored",
+                duplicates
+            ));
         }
-        Ok(NamedIds { ids, malformed: wrong.into_iter().map(shown).collect() })
+        Ok(NamedIds {
+            ids,
+            malformed: wrong.into_iter().map(shown).collect(),
+        })
     }
 }
 
@@ -106,13 +118,17 @@ pub fn text_of<'c>(
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }
-    let Some(path) = argument.strip_prefix('@') else { return Ok(None) };
+    let Some(path) = argument.strip_prefix('@') else {
+        return Ok(None);
+    };
     let file = interruptible(|| File::open(path)).map_err(|error| unreadable(path, error))?;
     Ok(Some((path, Box::new(file))))
 }
 
 fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
-    let mut lines = wrong.iter().filter_map(|wrong| Some((wrong.line?, &wrong.word)));
+    let mut lines = wrong
+        .iter()
+        .filter_map(|wrong| Some((wrong.line?, &wrong.word)));
     for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
         console.warn(&match word.as_str() {
             "" => format!("line {line} has no id"),

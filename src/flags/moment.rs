@@ -22,12 +22,22 @@ pub struct Moment {
 
 impl Moment {
     pub fn none() -> Self {
-        Self { flag: "", text: None, instead: "", at: OnceCell::new() }
+        Self {
+            flag: "",
+            text: None,
+            instead: "",
+            at: OnceCell::new(),
+        }
     }
 
     /// Validates the value of `flag`. `instead` is the hint to show if the time has passed.
     pub fn new(flag: &'static str, text: Option<String>, instead: &'static str) -> Result<Self> {
-        let moment = Self { flag, text, instead, at: OnceCell::new() };
+        let moment = Self {
+            flag,
+            text,
+            instead,
+            at: OnceCell::new(),
+        };
         // Any clock will do for a syntax check.
         moment.parse(Instant::from_unix_micros(0))?;
         Ok(moment)
@@ -38,9 +48,13 @@ impl Moment {
         if let Some(at) = self.at.get() {
             return Ok(Some(*at));
         }
-        let Some(at) = self.parse(now)? else { return Ok(None) };
+        let Some(at) = self.parse(now)? else {
+            return Ok(None);
+        };
         if at <= now {
-            return Err(Error::usage(format!("{} is not in the future", self.flag)).hint(self.instead));
+            return Err(
+                Error::usage(format!("{} is not in the future", self.flag)).hint(self.instead)
+            );
         }
         Ok(Some(*self.at.get_or_init(|| at)))
     }
@@ -52,13 +66,19 @@ impl Moment {
 
     /// The value to record: the resolved time, or the original text if it is not resolved yet.
     pub fn recorded(&self) -> Option<String> {
-        json!(self.at()).as_str().map(str::to_owned).or_else(|| self.text.clone())
+        json!(self.at())
+            .as_str()
+            .map(str::to_owned)
+            .or_else(|| self.text.clone())
     }
 
     fn parse(&self, now: Instant) -> Result<Option<Instant>> {
-        let Some(text) = &self.text else { return Ok(None) };
+        let Some(text) = &self.text else {
+            return Ok(None);
+        };
         let time = parse_coming_time(text, now);
-        time.map(Some).map_err(|problem| Error::usage(format!("{}: {problem}", self.flag)))
+        time.map(Some)
+            .map_err(|problem| Error::usage(format!("{}: {problem}", self.flag)))
     }
 }
 

@@ -17,18 +17,32 @@ pub struct NamedValue<T> {
 
 impl<T> NamedValue<T> {
     pub fn new(names: impl Iterator<Item = &'static str>) -> Self {
-        Self { names: names.collect(), value: PhantomData }
+        Self {
+            names: names.collect(),
+            value: PhantomData,
+        }
     }
 }
 
 impl<T> TypedValueParser for NamedValue<T>
 where
-    T: FromStr<Err: Display + Send + Sync + 'static + std::error::Error> + Clone + Send + Sync + 'static,
+    T: FromStr<Err: Display + Send + Sync + 'static + std::error::Error>
+        + Clone
+        + Send
+        + Sync
+        + 'static,
 {
     type Value = T;
 
-    fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<T, clap::Error> {
-        StringValueParser::new().try_map(|text| text.parse::<T>()).parse_ref(command, arg, value)
+    fn parse_ref(
+        &self,
+        command: &Command,
+        arg: Option<&Arg>,
+        value: &OsStr,
+    ) -> Result<T, clap::Error> {
+        StringValueParser::new()
+            .try_map(|text| text.parse::<T>())
+            .parse_ref(command, arg, value)
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {

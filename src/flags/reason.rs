@@ -46,7 +46,11 @@ impl ChangeFlags {
         fallback_reason: Option<String>,
         fallback_ticket: Option<String>,
     ) -> Result<ActionReason> {
-        let given = self.reason.as_deref().or(fallback_reason.as_deref()).map(str::trim);
+        let given = self
+            .reason
+            .as_deref()
+            .or(fallback_reason.as_deref())
+            .map(str::trim);
         // A dry run needs no reason.
         let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
         if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
@@ -54,9 +58,8 @@ impl ChangeFlags {
                 .hint("explain why you are making the change, such as `--reason 'the broker is back'`"));
         }
         if reason.is_empty() {
-            return Err(
-                Error::usage("a change needs a reason").hint("use `--reason TEXT` or set WHIZBANG_REASON")
-            );
+            return Err(Error::usage("a change needs a reason")
+                .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
         }
         let ticket = self
             .ticket
@@ -66,10 +69,15 @@ impl ChangeFlags {
             .filter(|ticket| !ticket.is_empty());
         for (name, text) in [("reason", Some(reason)), ("ticket", ticket)] {
             if text.is_some_and(contains_control) {
-                return Err(Error::usage(format!("the {name} contains control characters"))
-                    .hint(format!("write the {name} as one line of plain text")));
+                return Err(
+                    Error::usage(format!("the {name} contains control characters"))
+                        .hint(format!("write the {name} as one line of plain text")),
+                );
             }
         }
-        Ok(ActionReason { reason: reason.to_owned(), ticket: ticket.map(str::to_owned) })
+        Ok(ActionReason {
+            reason: reason.to_owned(),
+            ticket: ticket.map(str::to_owned),
+        })
     }
 }

@@ -35,12 +35,20 @@ pub(crate) use overrides;
 
 /// Whether the recorded parameters include an override flag.
 pub fn was_given(parameters: &Value, flag: &str) -> bool {
-    parameters["overrides"].as_array().is_some_and(|flags| flags.iter().any(|given| given == flag))
+    parameters["overrides"]
+        .as_array()
+        .is_some_and(|flags| flags.iter().any(|given| given == flag))
 }
 
 /// Joins the fields of several groups of options into the parameters of a plan.
 pub fn merge(groups: impl IntoIterator<Item = Value>) -> Value {
-    let fields = |group| if let Value::Object(fields) = group { Some(fields) } else { None };
+    let fields = |group| {
+        if let Value::Object(fields) = group {
+            Some(fields)
+        } else {
+            None
+        }
+    };
     Value::Object(groups.into_iter().filter_map(fields).flatten().collect())
 }
 

@@ -25,7 +25,10 @@ impl Fleet<'_> {
     pub fn offer_each(&self, refusal: Error, command: &Command) -> Error {
         self.members.iter().fold(refusal, |refusal, member| {
             let profile = member.profile.as_str();
-            refusal.hint(format!("for {profile}: {}", command.clone().in_profile(profile)))
+            refusal.hint(format!(
+                "for {profile}: {}",
+                command.clone().in_profile(profile)
+            ))
         })
     }
 
@@ -38,35 +41,64 @@ impl Fleet<'_> {
         dry_run: impl AsyncFn(&mut Context<'_>) -> Result<Conclusion> + Sync,
     ) -> Result<ExitStatus> {
         self.console.layout().shown(&KIND)?;
-        if self.launch.argv.iter().any(|word| word == "-" || word.ends_with("=-")) {
+        if self
+            .launch
+            .argv
+            .iter()
+            .any(|word| word == "-" || word.ends_with("=-"))
+        {
             let read = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES);
             self.input =
                 read.map_err(|error| Error::usage("could not read standard input").because(error))?;
-            self.console.note("each command needs the same standard input");
+            self.console
+                .note("each command needs the same standard input");
         }
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
-        let width = self.layout.width.filter(|_| for_people).map(|width| width.saturating_sub(2));
-        self.layout =
-            Layout { format: Format::Table, columns: None, colour: false, width, ..self.layout.clone() };
+        let width = self
+            .layout
+            .width
+            .filter(|_| for_people)
+            .map(|width| width.saturating_sub(2));
+        self.layout = Layout {
+            format: Format::Table,
+            columns: None,
+            colour: false,
+            width,
+            ..self.layout.clone()
+        };
         let answers = self.ask(async |context| {
             let previewed = match dry_run(context).await {
                 Ok(conclusion) => conclusion.previewed,
                 Err(error) if error.is_not_found() => Some(Previewed::NOT_HERE),
                 // A refusal is an answer, not a failure of the database. For example, the operation has ended, or the
                 // count differs from `--expect`.
-                Err(refusal) if matches!(refusal.status(), ExitStatus::Conflict | ExitStatus::Declined) => {
+                Err(refusal)
+                    if matches!(
+                        refusal.status(),
+                        ExitStatus::Conflict | ExitStatus::Declined
+                    ) =>
+                {
                     context.console.warn(&refusal.with_causes());
-                    refusal.hints().iter().for_each(|hint| context.console.note(&format!("hint: {hint}")));
+                    refusal
+                        .hints()
+                        .iter()
+                        .for_each(|hint| context.console.note(&format!("hint: {hint}")));
                     Some(Previewed::SKIPPED)
                 }
                 Err(error) => return Err(error),
             };
             Ok((previewed, command(previewed.unwrap_or_default()).line()))
         });
-        let any_unknown =
-            answers.iter().filter_map(|answer| answer.value.0).any(|previewed| previewed.unknown > 0);
+        let any_unknown = answers
+            .iter()
+            .filter_map(|answer| answer.value.0)
+            .any(|previewed| previewed.unknown > 0);
         let (mut proposals, mut untouched) = (Vec::new(), Vec::new());
-        for (member, answer) in self.members.iter_mut().filter(|member| member.failure.is_none()).zip(answers)
+        for (member, answer) in self
+            .members
+            .iter_mut()
+            .filter(|member| member.failure.is_none())
+            .zip(answers)
         {
             let (previewed, command) = answer.value;
             let transcript = std::mem::take(&mut member.transcript);
@@ -88,7 +120,8 @@ impl Fleet<'_> {
             false => self.emit(&KIND, &proposals, Summary::new())?,
         }
         if !untouched.is_empty() {
-            self.console.note(&format!("nothing to change in {}", untouched.join(", ")));
+            self.console
+                .note(&format!("nothing to change in {}", untouched.join(", ")));
         }
         let (status, why) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
             (
@@ -96,9 +129,15 @@ impl Fleet<'_> {
                 "a change applies to one service at a time, so run each command separately",
             )
         } else if !proposals.is_empty() {
-            (ExitStatus::Conflict, "there is nothing to change in any service")
+            (
+                ExitStatus::Conflict,
+                "there is nothing to change in any service",
+            )
         } else if any_unknown {
-            (ExitStatus::Conflict, "no match in any service that responded")
+            (
+                ExitStatus::Conflict,
+                "no match in any service that responded",
+            )
         } else {
             return Ok(self.status_of_list(0));
         };
@@ -111,16 +150,30 @@ impl Fleet<'_> {
 fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
     let wrapped = |line: &str| -> Vec<String> {
         let (indent, words) = line.split_at(line.len() - line.trim_start().len());
-        let room = layout.width.unwrap_or(usize::MAX).saturating_sub(indent.len());
-        wrap(words, room).iter().map(|part| format!("{indent}{part}")).collect()
+        let room = layout
+            .width
+            .unwrap_or(usize::MAX)
+            .saturating_sub(indent.len());
+        wrap(words, room)
+            .iter()
+            .map(|part| format!("{indent}{part}"))
+            .collect()
     };
     let mut out = Vec::new();
     if let Some(report) = transcript.report {
-        let writer = Writer::new(&mut out, layout.choose(report.outline.clone())?, layout.clone());
+        let writer = Writer::new(
+            &mut out,
+            layout.choose(report.outline.clone())?,
+            layout.clone(),
+        );
         report.write(writer).map_err(output_failure)?;
     }
     let remarks = transcript.remarks.iter().flat_map(|(remark, text)| {
-        let label = if *remark == Remark::Warning { "warning: " } else { "" };
+        let label = if *remark == Remark::Warning {
+            "warning: "
+        } else {
+            ""
+        };
         wrapped(&format!("{label}{}", escape_terminal(text)))
     });
     let table = String::from_utf8_lossy(&out);
@@ -141,7 +194,11 @@ fn text(proposals: &[Proposal]) -> String {
         text.extend(proposal.dry_run.iter().map(|line| format!("  {line}\n")));
         text.push('\n');
     }
-    text.extend(proposals.iter().filter_map(|proposal| Some(format!("{}\n", proposal.command.as_ref()?))));
+    text.extend(
+        proposals
+            .iter()
+            .filter_map(|proposal| Some(format!("{}\n", proposal.command.as_ref()?))),
+    );
     text
 }
 

@@ -14,9 +14,18 @@ impl Fleet<'_> {
         command: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
     ) -> Result<ExitStatus> {
         let answers = self.ask(command);
-        let status = combined(&answers.iter().map(|answer| answer.value).collect::<Vec<_>>());
+        let status = combined(
+            &answers
+                .iter()
+                .map(|answer| answer.value)
+                .collect::<Vec<_>>(),
+        );
         let (mut parts, mut texts) = (Vec::new(), Vec::new());
-        for (member, answer) in self.members.iter_mut().filter(|member| member.failure.is_none()).zip(answers)
+        for (member, answer) in self
+            .members
+            .iter_mut()
+            .filter(|member| member.failure.is_none())
+            .zip(answers)
         {
             member.status = answer.value;
             // If one service knows the id, drop the complaints of the services that do not.
@@ -31,13 +40,19 @@ impl Fleet<'_> {
                 parts.push((answer.profile, report));
             }
         }
-        let outline = parts.first().map_or(usual, |(_, report)| report.outline.clone());
+        let outline = parts
+            .first()
+            .map_or(usual, |(_, report)| report.outline.clone());
         let report = Recorded::merge(outline, parts);
         // Suggestions are about the first row, so only those of its database apply.
-        let first =
-            self.members.iter().filter(|member| Some(member.profile.as_str()) == report.first_profile());
+        let first = self
+            .members
+            .iter()
+            .filter(|member| Some(member.profile.as_str()) == report.first_profile());
         let remarks = first.flat_map(|member| member.transcript.remarks.clone());
-        let suggestions: Vec<_> = remarks.filter(|(remark, _)| *remark == Remark::Suggestion).collect();
+        let suggestions: Vec<_> = remarks
+            .filter(|(remark, _)| *remark == Remark::Suggestion)
+            .collect();
         let page = report.page.clone().unwrap_or_default();
         if report.is_empty() && !texts.is_empty() {
             self.console.print_styled(&texts.join("\n"))?;
@@ -46,7 +61,9 @@ impl Fleet<'_> {
         }
         self.pass_on_remarks();
         self.console.offer_next(&page);
-        suggestions.iter().for_each(|(_, text)| self.console.suggest(text));
+        suggestions
+            .iter()
+            .for_each(|(_, text)| self.console.suggest(text));
         Ok(status)
     }
 }
@@ -60,5 +77,9 @@ fn combined(statuses: &[ExitStatus]) -> ExitStatus {
         ExitStatus::Found => 1,
         _ => 0,
     };
-    statuses.iter().copied().min_by_key(rank).unwrap_or(ExitStatus::Ok)
+    statuses
+        .iter()
+        .copied()
+        .min_by_key(rank)
+        .unwrap_or(ExitStatus::Ok)
 }

@@ -20,8 +20,10 @@ use crate::ui::{Console, Remark, Transcript};
 use crate::view::{Kind, Layout, Recorded, Summary};
 
 /// The field that every report of a fleet has in its summary.
-pub const SUMMARY: (&str, &str) =
-    ("fleet", "one object per profile: profile, answered, exit_code, error and its own summary");
+pub const SUMMARY: (&str, &str) = (
+    "fleet",
+    "one object per profile: profile, answered, exit_code, error and its own summary",
+);
 
 /// As much stack as the main thread usually has, because the same commands run here.
 pub const STACK: usize = 8 << 20;
@@ -53,8 +55,10 @@ impl<'a> Fleet<'a> {
     pub fn new(name: &str, launch: Launch, console: &'a mut Console) -> Result<Self> {
         let flags = &launch.globals.connection;
         if flags.profile.is_some() || flags.database_url.is_some() {
-            return Err(Error::usage("--fleet can't be used with --profile or --database-url")
-                .hint("use only one of them"));
+            return Err(
+                Error::usage("--fleet can't be used with --profile or --database-url")
+                    .hint("use only one of them"),
+            );
         }
         let member = |profile| Member {
             profile,
@@ -63,15 +67,26 @@ impl<'a> Fleet<'a> {
             summary: None,
             transcript: Transcript::default(),
         };
-        let members = fleet_profiles(name, &launch.env)?.into_iter().map(member).collect();
+        let members = fleet_profiles(name, &launch.env)?
+            .into_iter()
+            .map(member)
+            .collect();
         if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
-            console.warn(&format!("WHIZBANG_SCHEMA is set, so every profile uses schema {schema}"));
+            console.warn(&format!(
+                "WHIZBANG_SCHEMA is set, so every profile uses schema {schema}"
+            ));
         }
         let mut layout = console.layout().clone();
         if let Some(columns) = &mut layout.columns {
             columns.retain(|key| key != Recorded::PROFILE.key);
         }
-        Ok(Self { console, launch, members, layout, input: Vec::new() })
+        Ok(Self {
+            console,
+            launch,
+            members,
+            layout,
+            input: Vec::new(),
+        })
     }
 
     /// Asks every database that has not failed yet, and returns the answers in the order of the configuration.
@@ -79,9 +94,17 @@ impl<'a> Fleet<'a> {
         &mut self,
         question: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
     ) -> Vec<Answer<T>> {
-        let Self { console, launch, members, layout, input } = self;
-        let members: Vec<&mut Member> =
-            members.iter_mut().filter(|member| member.failure.is_none()).collect();
+        let Self {
+            console,
+            launch,
+            members,
+            layout,
+            input,
+        } = self;
+        let members: Vec<&mut Member> = members
+            .iter_mut()
+            .filter(|member| member.failure.is_none())
+            .collect();
         let ask_one = |profile: String| {
             let mut launch = launch.clone();
             launch.globals.connection.profile = Some(profile);
@@ -91,7 +114,11 @@ impl<'a> Fleet<'a> {
                 let value = question(context).await?;
                 context.warn_of_schema();
                 context.adopt_server_clock();
-                Ok((value, context.now(), with_left_out(Summary::new(), &context.store)))
+                Ok((
+                    value,
+                    context.now(),
+                    with_left_out(Summary::new(), &context.store),
+                ))
             });
             (result, console.into_transcript())
         };
@@ -99,20 +126,34 @@ impl<'a> Fleet<'a> {
         thread::scope(|scope| {
             let start = |member: &&mut Member| {
                 let profile = member.profile.clone();
-                thread::Builder::new().stack_size(STACK).spawn_scoped(scope, || ask_one(profile))
+                thread::Builder::new()
+                    .stack_size(STACK)
+                    .spawn_scoped(scope, || ask_one(profile))
             };
             let threads: Vec<_> = members.iter().map(start).collect();
             for (member, thread) in members.into_iter().zip(threads) {
-                let lost = || (Err(Error::bug("its thread ended without a result")), Transcript::default());
-                let (result, mut transcript) =
-                    thread.ok().and_then(|thread| thread.join().ok()).unwrap_or_else(lost);
-                transcript.remarks.splice(..0, member.transcript.remarks.drain(..));
+                let lost = || {
+                    (
+                        Err(Error::bug("its thread ended without a result")),
+                        Transcript::default(),
+                    )
+                };
+                let (result, mut transcript) = thread
+                    .ok()
+                    .and_then(|thread| thread.join().ok())
+                    .unwrap_or_else(lost);
+                transcript
+                    .remarks
+                    .splice(..0, member.transcript.remarks.drain(..));
                 match result {
                     Ok((value, now, summary)) => {
                         member.summary = Some(summary);
                         member.transcript = transcript;
                         latest = latest.max(Some(now));
-                        answers.push(Answer { profile: member.profile.clone(), value });
+                        answers.push(Answer {
+                            profile: member.profile.clone(),
+                            value,
+                        });
                     }
                     Err(error) => (member.status, member.failure) = (error.status(), Some(error)),
                 }
@@ -124,19 +165,32 @@ impl<'a> Fleet<'a> {
     }
 
     pub fn name(&self) -> &str {
-        self.launch.globals.connection.fleet.as_deref().unwrap_or_default()
+        self.launch
+            .globals
+            .connection
+            .fleet
+            .as_deref()
+            .unwrap_or_default()
     }
 
     /// The profiles that did not answer, each with its error.
     pub fn failures(&self) -> impl Iterator<Item = (&str, &Error)> {
-        self.members.iter().filter_map(|member| Some((member.profile.as_str(), member.failure.as_ref()?)))
+        self.members
+            .iter()
+            .filter_map(|member| Some((member.profile.as_str(), member.failure.as_ref()?)))
     }
 
     /// Refuses a command that works on one database only.
     pub fn needs_profile(&self, command: &str) -> Error {
-        let profiles: Vec<&str> = self.members.iter().map(|member| member.profile.as_str()).collect();
-        Error::usage(format!("`{command}` doesn't support --fleet"))
-            .hint(format!("use `--profile` instead of `--fleet`, with one of: {}", profiles.join(", ")))
+        let profiles: Vec<&str> = self
+            .members
+            .iter()
+            .map(|member| member.profile.as_str())
+            .collect();
+        Error::usage(format!("`{command}` doesn't support --fleet")).hint(format!(
+            "use `--profile` instead of `--fleet`, with one of: {}",
+            profiles.join(", ")
+        ))
     }
 
     pub fn is_complete(&self) -> bool {
@@ -167,20 +221,33 @@ impl<'a> Fleet<'a> {
             return Ok(());
         }
         report.summary = summary;
-        report.summary.insert(SUMMARY.0.to_owned(), self.members.iter().map(Member::to_json).collect());
+        report.summary.insert(
+            SUMMARY.0.to_owned(),
+            self.members.iter().map(Member::to_json).collect(),
+        );
         self.console.emit_recorded(report)
     }
 
     /// Prints the notes and warnings of the databases. A text that several of them have is printed once.
     pub fn pass_on_remarks(&mut self) {
-        let remarks = self.members.iter_mut().flat_map(|Member { profile, transcript, .. }| {
-            transcript.remarks.drain(..).map(|remark| (profile.as_str(), remark))
-        });
+        let remarks = self.members.iter_mut().flat_map(
+            |Member {
+                 profile,
+                 transcript,
+                 ..
+             }| {
+                transcript
+                    .remarks
+                    .drain(..)
+                    .map(|remark| (profile.as_str(), remark))
+            },
+        );
         for (profiles, (remark, text)) in
             grouped(remarks.filter(|(_, (remark, _))| *remark != Remark::Suggestion))
         {
             let each = if profiles.len() > 1 { "each of " } else { "" };
-            self.console.remark(remark, &format!("{each}{}: {text}", profiles.join(", ")));
+            self.console
+                .remark(remark, &format!("{each}{}: {text}", profiles.join(", ")));
         }
     }
 
@@ -188,25 +255,39 @@ impl<'a> Fleet<'a> {
     /// run.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
         self.pass_on_remarks();
-        let failures = self
-            .failures()
-            .map(|(profile, error)| (profile, (error.status(), error.with_causes(), error.hints())));
+        let failures = self.failures().map(|(profile, error)| {
+            (
+                profile,
+                (error.status(), error.with_causes(), error.hints()),
+            )
+        });
         let errors: Vec<Error> = grouped(failures)
             .into_iter()
             .map(|(profiles, (status, text, hints))| {
-                hints.iter().fold(Error::new(status, format!("{}: {text}", profiles.join(", "))), Error::hint)
+                hints.iter().fold(
+                    Error::new(status, format!("{}: {text}", profiles.join(", "))),
+                    Error::hint,
+                )
             })
             .collect();
         errors.iter().for_each(|error| self.console.error(error));
-        let Some(first) = errors.first() else { return status };
-        if errors.iter().any(|error| error.status() == ExitStatus::Interrupted) {
+        let Some(first) = errors.first() else {
+            return status;
+        };
+        if errors
+            .iter()
+            .any(|error| error.status() == ExitStatus::Interrupted)
+        {
             return ExitStatus::Interrupted;
         }
         if self.nobody_answered() {
             return first.status();
         }
         let missing: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
-        let warning = format!("results are incomplete: {} did not respond", missing.join(", "));
+        let warning = format!(
+            "results are incomplete: {} did not respond",
+            missing.join(", ")
+        );
         self.console.warn(&warning);
         ExitStatus::Partial
     }
@@ -239,5 +320,8 @@ fn grouped<'p, T: PartialEq>(values: impl Iterator<Item = (&'p str, T)>) -> Vec<
 
 /// The heading above the output of one database.
 fn heading(profile: &str) -> String {
-    format!("[{}]\n", crate::domain::tools::text::escape_terminal(profile))
+    format!(
+        "[{}]\n",
+        crate::domain::tools::text::escape_terminal(profile)
+    )
 }

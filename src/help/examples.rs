@@ -12,13 +12,21 @@ pub struct Example {
 /// Every example, in the order of the file.
 pub fn examples() -> impl Iterator<Item = Example> {
     let (mut command, mut purpose) = ("", "");
-    include_str!("examples.txt").lines().filter_map(move |line| {
-        match line.split_at_checked(1) {
-            None | Some(("#", _)) => {}
-            Some(("[", rest)) => command = rest.trim_end_matches(']'),
-            Some((" ", line)) => return Some(Example { command, purpose, line: line.trim() }),
-            Some(_) => purpose = line,
-        }
-        None
-    })
+    include_str!("examples.txt")
+        .lines()
+        .filter_map(move |line| {
+            match line.split_at_checked(1) {
+                None | Some(("#", _)) => {}
+                Some(("[", rest)) => command = rest.trim_end_matches(']'),
+                Some((" ", line)) => {
+                    return Some(Example {
+                        command,
+                        purpose,
+                        line: line.trim(),
+                    });
+                }
+                Some(_) => purpose = line,
+            }
+            None
+        })
 }

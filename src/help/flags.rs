@@ -27,10 +27,17 @@ pub(super) fn is_of_clap(arg: &Arg) -> bool {
 /// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in examples, and the
 /// basic change flags.
 pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
-    let lines: Vec<&str> = examples().filter(|example| example.command == path).map(|one| one.line).collect();
+    let lines: Vec<&str> = examples()
+        .filter(|example| example.command == path)
+        .map(|one| one.line)
+        .collect();
     let in_example = |arg: &Arg| {
         let flag = arg.get_long().map(|long| format!("--{long}"));
-        flag.is_some_and(|flag| lines.iter().any(|line| line.split([' ', '=']).any(|word| word == flag)))
+        flag.is_some_and(|flag| {
+            lines
+                .iter()
+                .any(|line| line.split([' ', '=']).any(|word| word == flag))
+        })
     };
     let used = |arg: &&&Arg| {
         own.len() <= FEW
@@ -46,13 +53,20 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
     if flags.is_empty() {
         return String::new();
     }
-    let lines: Vec<(String, String)> = flags.iter().map(|arg| (name(arg), description(arg))).collect();
+    let lines: Vec<(String, String)> = flags
+        .iter()
+        .map(|arg| (name(arg), description(arg)))
+        .collect();
     format!("\n{}\n{}", heading(title), table(&lines))
 }
 
 /// Lays out names and descriptions in two columns. A long name pushes its description to the next line.
 pub(super) fn table(lines: &[(String, String)]) -> String {
-    let widest = lines.iter().map(|(name, _)| name.len()).filter(|width| *width <= COLUMN - 4).max();
+    let widest = lines
+        .iter()
+        .map(|(name, _)| name.len())
+        .filter(|width| *width <= COLUMN - 4)
+        .max();
     let column = widest.unwrap_or(COLUMN - 4) + 4;
     let mut text = String::new();
     for (name, description) in lines {
@@ -73,10 +87,18 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
 fn name(arg: &Arg) -> String {
     let value = || {
         let names = arg.get_value_names().unwrap_or_default();
-        names.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" ")
+        names
+            .iter()
+            .map(|name| name.as_str())
+            .collect::<Vec<_>>()
+            .join(" ")
     };
     if arg.is_positional() {
-        let several = if matches!(arg.get_action(), ArgAction::Append) { ".." } else { "" };
+        let several = if matches!(arg.get_action(), ArgAction::Append) {
+            ".."
+        } else {
+            ""
+        };
         return if arg.is_required_set() {
             format!("{}{several}", value())
         } else {
@@ -86,7 +108,11 @@ fn name(arg: &Arg) -> String {
     let short = arg.get_short().map(|short| format!("-{short}"));
     let long = arg.get_long().map(|long| format!("--{long}"));
     let flag = short.into_iter().chain(long).collect::<Vec<_>>().join(", ");
-    if arg.get_action().takes_values() { format!("{flag} {}", value()) } else { flag }
+    if arg.get_action().takes_values() {
+        format!("{flag} {}", value())
+    } else {
+        flag
+    }
 }
 
 fn description(arg: &Arg) -> String {
@@ -100,7 +126,11 @@ fn description(arg: &Arg) -> String {
     if arg.get_action().takes_values() && !arg.is_hide_possible_values_set() && !values.is_empty() {
         description.push_str(&format!(": {}", values.join(", ")));
     }
-    let defaults: Vec<_> = arg.get_default_values().iter().map(|value| value.to_string_lossy()).collect();
+    let defaults: Vec<_> = arg
+        .get_default_values()
+        .iter()
+        .map(|value| value.to_string_lossy())
+        .collect();
     if arg.get_action().takes_values() && !arg.is_hide_default_value_set() && !defaults.is_empty() {
         description.push_str(&format!(" [default: {}]", defaults.join(", ")));
     }

@@ -45,7 +45,11 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
         ErrorKind::UnknownArgument => {
             let word = one(ContextKind::InvalidArg)?;
             let hint = meant(ContextKind::SuggestedArg).unwrap_or(flags);
-            let what = if word.starts_with('-') { "has no flag" } else { "got an unexpected argument:" };
+            let what = if word.starts_with('-') {
+                "has no flag"
+            } else {
+                "got an unexpected argument:"
+            };
             Error::usage(format!("`{command}` {what} {word}")).hint(hint)
         }
         ErrorKind::MissingRequiredArgument => {
@@ -54,18 +58,34 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
                 .hint(format!("run `{command} -h` for examples"))
         }
         ErrorKind::InvalidValue => {
-            let (flag, value) = (one(ContextKind::InvalidArg)?, one(ContextKind::InvalidValue)?);
+            let (flag, value) = (
+                one(ContextKind::InvalidArg)?,
+                one(ContextKind::InvalidValue)?,
+            );
             let known = texts(error, ContextKind::ValidValue).join(", ");
             let error = match value.as_str() {
                 "" => Error::usage(format!("{} needs a value", name(&flag))),
                 value => Error::usage(format!("{} cannot be '{value}'", name(&flag))),
             };
-            let error = meant(ContextKind::SuggestedValue).into_iter().fold(error, Error::hint);
-            if known.is_empty() { error } else { error.hint(format!("choose one of: {known}")) }
+            let error = meant(ContextKind::SuggestedValue)
+                .into_iter()
+                .fold(error, Error::hint);
+            if known.is_empty() {
+                error
+            } else {
+                error.hint(format!("choose one of: {known}"))
+            }
         }
         ErrorKind::ValueValidation => {
-            let (flag, value) = (one(ContextKind::InvalidArg)?, one(ContextKind::InvalidValue)?);
-            let wrong = Error::usage(format!("{} cannot be '{value}': {}", name(&flag), error.source()?));
+            let (flag, value) = (
+                one(ContextKind::InvalidArg)?,
+                one(ContextKind::InvalidValue)?,
+            );
+            let wrong = Error::usage(format!(
+                "{} cannot be '{value}': {}",
+                name(&flag),
+                error.source()?
+            ));
             match error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
                 true => wrong.hint(format!(
                     "to search for messages that contain it, run {}",
@@ -77,10 +97,17 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
         ErrorKind::ArgumentConflict => {
             let (flag, other) = (one(ContextKind::InvalidArg)?, one(ContextKind::PriorArg)?);
             if flag == other {
-                return Some(Error::usage(format!("{} can only be used once", name(&flag))));
+                return Some(Error::usage(format!(
+                    "{} can only be used once",
+                    name(&flag)
+                )));
             }
-            Error::usage(format!("{} and {} cannot be used together", name(&flag), name(&other)))
-                .hint("remove one of them")
+            Error::usage(format!(
+                "{} and {} cannot be used together",
+                name(&flag),
+                name(&other)
+            ))
+            .hint("remove one of them")
         }
         _ => return None,
     })
@@ -96,7 +123,11 @@ fn command(error: &clap::Error) -> String {
     // Skip the name of the executable.
     let words = usage.split_whitespace().skip(1);
     let words = words.take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
-    [printed::program()].into_iter().chain(words).collect::<Vec<_>>().join(" ")
+    [printed::program()]
+        .into_iter()
+        .chain(words)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 fn texts(error: &clap::Error, kind: ContextKind) -> Vec<String> {
@@ -126,9 +157,19 @@ fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>)
         letters.sort_unstable();
         letters
     };
-    let command = above.split(' ').skip(1).try_fold(program, |above, name| above.find_subcommand(name));
-    let below = command.into_iter().flat_map(Command::get_subcommands).map(Command::get_name);
-    found.extend(below.filter(|name| letters(name) == letters(word)).map(|name| format!("`{above} {name}`")));
+    let command = above
+        .split(' ')
+        .skip(1)
+        .try_fold(program, |above, name| above.find_subcommand(name));
+    let below = command
+        .into_iter()
+        .flat_map(Command::get_subcommands)
+        .map(Command::get_name);
+    found.extend(
+        below
+            .filter(|name| letters(name) == letters(word))
+            .map(|name| format!("`{above} {name}`")),
+    );
 }
 
 /// Finds nested subcommands called `name`.

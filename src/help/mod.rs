@@ -72,26 +72,48 @@ fn heading(title: &str) -> String {
 
 fn unknown(words: &[&str], known: usize) -> Error {
     let above = words[..known].join(" ");
-    Error::usage(format!("unknown command '{}'", words[..=known].join(" "))).hint(match above.as_str() {
-        "" => format!("run {} to list all commands", command!("help all")),
-        above => format!("run {} to list the available commands", command!("help {above}")),
-    })
+    Error::usage(format!("unknown command '{}'", words[..=known].join(" "))).hint(
+        match above.as_str() {
+            "" => format!("run {} to list all commands", command!("help all")),
+            above => format!(
+                "run {} to list the available commands",
+                command!("help {above}")
+            ),
+        },
+    )
 }
 
 /// Replaces clap's help with our pages. Only commands whose names pass `may_be_asked` are rendered.
 pub fn with_pages(program: Command, may_be_asked: impl Fn(&str) -> bool) -> Command {
-    let (short, long) = (first::page(&program, Length::Short), first::page(&program, Length::Long));
+    let (short, long) = (
+        first::page(&program, Length::Short),
+        first::page(&program, Length::Long),
+    );
     attach(program, short, long, &may_be_asked)
 }
 
 /// Attaches both pages, and leaves it to clap to pick one.
-fn attach(command: Command, short: String, long: String, may_be_asked: &dyn Fn(&str) -> bool) -> Command {
-    let command = command.help_template("{before-help}").before_help(short).before_long_help(long);
+fn attach(
+    command: Command,
+    short: String,
+    long: String,
+    may_be_asked: &dyn Fn(&str) -> bool,
+) -> Command {
+    let command = command
+        .help_template("{before-help}")
+        .before_help(short)
+        .before_long_help(long);
     command.mut_subcommands(|mut below| {
-        if !std::iter::once(below.get_name()).chain(below.get_all_aliases()).any(may_be_asked) {
+        if !std::iter::once(below.get_name())
+            .chain(below.get_all_aliases())
+            .any(may_be_asked)
+        {
             return below;
         }
-        let (short, long) = (page::page(&mut below, Length::Short), page::page(&mut below, Length::Long));
+        let (short, long) = (
+            page::page(&mut below, Length::Short),
+            page::page(&mut below, Length::Long),
+        );
         attach(below, short, long, may_be_asked)
     })
 }

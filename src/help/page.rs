@@ -13,8 +13,15 @@ const OF_EVERY_COMMAND: &str = "Global flags (output, connection, timeouts): whi
 /// Renders the page of a command, which must already be built.
 pub(super) fn page(command: &mut Command, length: Length) -> String {
     let usage = command.render_usage().to_string();
-    let usage = format!("{} {}", heading("Usage"), usage.trim_start_matches("Usage:").trim());
-    let whole = command.get_bin_name().unwrap_or_else(|| command.get_name()).to_owned();
+    let usage = format!(
+        "{} {}",
+        heading("Usage"),
+        usage.trim_start_matches("Usage:").trim()
+    );
+    let whole = command
+        .get_bin_name()
+        .unwrap_or_else(|| command.get_name())
+        .to_owned();
     let path = whole.split_once(' ').map_or("", |(_, path)| path);
     let mut text = String::new();
     let about = match length {
@@ -24,14 +31,21 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     for paragraph in about.map(ToString::to_string).unwrap_or_default().lines() {
         text.extend(wrap(paragraph, WIDTH).into_iter().map(|line| line + "\n"));
     }
-    let shown = if length == Length::Short { 3 } else { usize::MAX };
+    let shown = if length == Length::Short {
+        3
+    } else {
+        usize::MAX
+    };
     let is_noun = command.has_subcommands();
     let mut shown_of = Vec::new();
     let examples: String = examples()
         .filter(|example| match is_noun {
             // A command with subcommands shows the first example of each, up to two in all.
             true => {
-                let below = example.command.strip_prefix(path).is_some_and(|below| below.starts_with(' '));
+                let below = example
+                    .command
+                    .strip_prefix(path)
+                    .is_some_and(|below| below.starts_with(' '));
                 let is_first = !shown_of.contains(&example.command);
                 shown_of.push(example.command);
                 below && is_first
@@ -49,7 +63,13 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         .get_subcommands()
         .filter(|below| !below.is_hide_set())
         .map(|below| {
-            (below.get_name().to_owned(), below.get_about().map(ToString::to_string).unwrap_or_default())
+            (
+                below.get_name().to_owned(),
+                below
+                    .get_about()
+                    .map(ToString::to_string)
+                    .unwrap_or_default(),
+            )
         })
         .collect();
     if !below.is_empty() {
@@ -73,10 +93,12 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         Length::Short => None,
         Length::Long => command.get_after_long_help().map(|after| {
             let lines = after.to_string();
-            let lines = lines.lines().flat_map(|line| match line.chars().count() > WIDTH {
-                true => wrap(line, WIDTH),
-                false => vec![line.to_owned()],
-            });
+            let lines = lines
+                .lines()
+                .flat_map(|line| match line.chars().count() > WIDTH {
+                    true => wrap(line, WIDTH),
+                    false => vec![line.to_owned()],
+                });
             lines.map(|line| line + "\n").collect::<String>() + "\n"
         }),
     };
@@ -93,8 +115,11 @@ pub(super) fn by_heading(flags: &[&Arg]) -> String {
         }
     }
     let under = |heading: Option<&str>| {
-        let flags: Vec<&Arg> =
-            flags.iter().copied().filter(|flag| flag.get_help_heading() == heading).collect();
+        let flags: Vec<&Arg> = flags
+            .iter()
+            .copied()
+            .filter(|flag| flag.get_help_heading() == heading)
+            .collect();
         section(heading.unwrap_or("More"), &flags)
     };
     headings.into_iter().map(under).collect()

@@ -55,16 +55,33 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
 
 /// Removes group separators. Groups have three digits; in Indian notation, all but the last have two.
 fn without_groups(whole: &str, mark: char) -> Option<String> {
-    let between =
-        |c: &char| *c == mark || matches!(c, '\'' | '\u{2019}' | ' ' | '\u{a0}' | '\u{202f}' | '\u{2009}');
+    let between = |c: &char| {
+        *c == mark
+            || matches!(
+                c,
+                '\'' | '\u{2019}' | ' ' | '\u{a0}' | '\u{202f}' | '\u{2009}'
+            )
+    };
     let Some(mark) = whole.chars().find(between) else {
-        return whole.bytes().all(|byte| byte.is_ascii_digit()).then(|| whole.to_owned());
+        return whole
+            .bytes()
+            .all(|byte| byte.is_ascii_digit())
+            .then(|| whole.to_owned());
     };
     let groups: Vec<&str> = whole.split(mark).collect();
     let (first, last) = (groups.first()?, groups.last()?);
-    let inner = groups.iter().skip(1).all(|group| matches!(group.len(), 2 | 3));
-    let digits = groups.iter().all(|group| group.bytes().all(|byte| byte.is_ascii_digit()));
-    let good = digits && inner && last.len() == 3 && matches!(first.len(), 1..=3) && !first.starts_with('0');
+    let inner = groups
+        .iter()
+        .skip(1)
+        .all(|group| matches!(group.len(), 2 | 3));
+    let digits = groups
+        .iter()
+        .all(|group| group.bytes().all(|byte| byte.is_ascii_digit()));
+    let good = digits
+        && inner
+        && last.len() == 3
+        && matches!(first.len(), 1..=3)
+        && !first.starts_with('0');
     good.then(|| groups.concat())
 }
 
@@ -87,7 +104,10 @@ pub struct DetectedMark {
 impl Column {
     /// Notes which decimal marks fit this amount.
     pub fn see(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
-        match (parse(text, DecimalMark::Point), parse(text, DecimalMark::Comma)) {
+        match (
+            parse(text, DecimalMark::Point),
+            parse(text, DecimalMark::Comma),
+        ) {
             (Err(why), Err(_)) => return Err(why),
             (Ok(_), Err(_)) => _ = self.only[0].get_or_insert(line),
             (Err(_), Ok(_)) => _ = self.only[1].get_or_insert(line),
@@ -99,29 +119,47 @@ impl Column {
 
     /// Decides the column's decimal mark. `given` is the user's choice. An error names the offending line.
     pub fn mark(&self, given: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
-        let lines = [(DecimalMark::Point, self.only[0]), (DecimalMark::Comma, self.only[1])];
-        let shown = lines.into_iter().filter_map(|(mark, line)| Some((line?, mark))).collect::<Vec<_>>();
+        let lines = [
+            (DecimalMark::Point, self.only[0]),
+            (DecimalMark::Comma, self.only[1]),
+        ];
+        let shown = lines
+            .into_iter()
+            .filter_map(|(mark, line)| Some((line?, mark)))
+            .collect::<Vec<_>>();
         match (given, &shown[..], &self.open) {
             (_, [one, other], _) => {
-                let ((first, mark), (line, differs)) =
-                    if one.0 < other.0 { (one, other) } else { (other, one) };
+                let ((first, mark), (line, differs)) = if one.0 < other.0 {
+                    (one, other)
+                } else {
+                    (other, one)
+                };
                 Err((
                     *line,
-                    format!("this amount uses a {}, but line {first} uses a {}", differs.name(), mark.name()),
+                    format!(
+                        "this amount uses a {}, but line {first} uses a {}",
+                        differs.name(),
+                        mark.name()
+                    ),
                 ))
             }
             (Some(given), [(line, mark)], _) if given != *mark => {
                 Err((*line, format!("this amount uses a {}", mark.name())))
             }
-            (Some(mark), ..) => Ok(DetectedMark { mark, decided: None }),
+            (Some(mark), ..) => Ok(DetectedMark {
+                mark,
+                decided: None,
+            }),
             (None, [(line, mark)], open) => Ok(DetectedMark {
                 mark: *mark,
                 decided: open.as_ref().map(|(_, text)| (text.clone(), *line)),
             }),
             (None, _, Some((line, text))) => {
-                let [point, comma] = [DecimalMark::Point, DecimalMark::Comma].map(|mark| parse(text, mark));
-                let as_text =
-                    |amount: Result<Amount, _>| amount.map(|amount| amount.to_string()).unwrap_or_default();
+                let [point, comma] =
+                    [DecimalMark::Point, DecimalMark::Comma].map(|mark| parse(text, mark));
+                let as_text = |amount: Result<Amount, _>| {
+                    amount.map(|amount| amount.to_string()).unwrap_or_default()
+                };
                 Err((
                     *line,
                     format!(
@@ -131,7 +169,10 @@ impl Column {
                     ),
                 ))
             }
-            (None, ..) => Ok(DetectedMark { mark: DecimalMark::Point, decided: None }),
+            (None, ..) => Ok(DetectedMark {
+                mark: DecimalMark::Point,
+                decided: None,
+            }),
         }
     }
 }
@@ -145,10 +186,18 @@ mod tests {
     fn column(texts: &[&str], given: Option<DecimalMark>) -> Result<Vec<String>, String> {
         let mut column = Column::default();
         for (line, text) in (1..).zip(texts) {
-            column.see(line, text).map_err(|why| format!("{line}: {why}"))?;
+            column
+                .see(line, text)
+                .map_err(|why| format!("{line}: {why}"))?;
         }
-        let mark = column.mark(given).map_err(|(line, why)| format!("{line}: {why}"))?.mark;
-        Ok(texts.iter().map(|text| parse(text, mark).unwrap().to_string()).collect())
+        let mark = column
+            .mark(given)
+            .map_err(|(line, why)| format!("{line}: {why}"))?
+            .mark;
+        Ok(texts
+            .iter()
+            .map(|text| parse(text, mark).unwrap().to_string())
+            .collect())
     }
 
     #[test]
@@ -170,20 +219,31 @@ mod tests {
             (".5", "0.5"),
             ("7.", "7"),
         ] {
-            assert_eq!(column(&[text], None), Ok(vec![expected.to_owned()]), "{text}");
+            assert_eq!(
+                column(&[text], None),
+                Ok(vec![expected.to_owned()]),
+                "{text}"
+            );
         }
     }
 
     #[test]
     fn invalid_and_ambiguous_amounts_are_refused() {
-        for text in
-            ["", "-", "1e3", "5 EUR", "$5", "1.2.3", "1,2,3", "--5", "-+5", "1 2", "12.50.", "NaN", "٣"]
-        {
-            assert_eq!(column(&[text], None), Err("1: not a decimal number".to_owned()), "{text}");
+        for text in [
+            "", "-", "1e3", "5 EUR", "$5", "1.2.3", "1,2,3", "--5", "-+5", "1 2", "12.50.", "NaN",
+            "٣",
+        ] {
+            assert_eq!(
+                column(&[text], None),
+                Err("1: not a decimal number".to_owned()),
+                "{text}"
+            );
         }
         assert_eq!(
             column(&["5", "1.228"], None),
-            Err("2: '1.228' is 1.228 with a decimal point and 1228 with a decimal comma".to_owned())
+            Err(
+                "2: '1.228' is 1.228 with a decimal point and 1228 with a decimal comma".to_owned()
+            )
         );
         assert_eq!(
             column(&["68,61", "5", "1.5"], None),
@@ -198,10 +258,22 @@ mod tests {
     #[test]
     fn the_column_or_the_user_settles_an_ambiguous_amount() {
         let amounts = |texts: [&str; 2]| Ok(texts.map(str::to_owned).to_vec());
-        assert_eq!(column(&["1.228", "68,61"], None), amounts(["1228", "68.61"]));
-        assert_eq!(column(&["1.228", "68.61"], None), amounts(["1.228", "68.61"]));
-        assert_eq!(column(&["1,228", "5"], Some(DecimalMark::Point)), amounts(["1228", "5"]));
-        assert_eq!(column(&["1,228", "5"], Some(DecimalMark::Comma)), amounts(["1.228", "5"]));
+        assert_eq!(
+            column(&["1.228", "68,61"], None),
+            amounts(["1228", "68.61"])
+        );
+        assert_eq!(
+            column(&["1.228", "68.61"], None),
+            amounts(["1.228", "68.61"])
+        );
+        assert_eq!(
+            column(&["1,228", "5"], Some(DecimalMark::Point)),
+            amounts(["1228", "5"])
+        );
+        assert_eq!(
+            column(&["1,228", "5"], Some(DecimalMark::Comma)),
+            amounts(["1.228", "5"])
+        );
     }
 
     proptest! {

@@ -19,8 +19,14 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, Result};
 
 /// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.
-pub const OF_REPORTS: &[&str] =
-    &["id", "finding_id", "dead_letter_id", "message_id", "event_work_id", "operation_id"];
+pub const OF_REPORTS: &[&str] = &[
+    "id",
+    "finding_id",
+    "dead_letter_id",
+    "message_id",
+    "event_work_id",
+    "operation_id",
+];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry<'e> {
@@ -58,9 +64,14 @@ fn read_entries(
     if let Some((heading, place)) = Heading::naming(first, fields) {
         while records.next_record()? {
             let row = records.text().and_then(|text| heading.fields(text));
-            let Some(mut row) = row.map_err(|why| records.refuse(None, &why))? else { continue };
+            let Some(mut row) = row.map_err(|why| records.refuse(None, &why))? else {
+                continue;
+            };
             let id = row.swap_remove(place);
-            take(records.line(), id.as_deref().map_or(Entry::Nameless, Entry::Text));
+            take(
+                records.line(),
+                id.as_deref().map_or(Entry::Nameless, Entry::Text),
+            );
         }
         return Ok(());
     }
@@ -76,7 +87,10 @@ fn read_entries(
 /// Whether this first line starts JSON rather than an id in braces.
 fn is_json(line: &str) -> bool {
     let mut signs = line.chars().filter(|c| !c.is_whitespace());
-    matches!((signs.next(), signs.next()), (Some('{' | '['), None | Some('"' | '{' | '[' | ']' | '}')))
+    matches!(
+        (signs.next(), signs.next()),
+        (Some('{' | '['), None | Some('"' | '{' | '[' | ']' | '}'))
+    )
 }
 
 fn json<R: BufRead>(
@@ -86,13 +100,21 @@ fn json<R: BufRead>(
 ) -> Result<()> {
     let (name, first) = (records.name().to_owned(), records.line());
     let line = Rc::new(Cell::new(first));
-    let source = LineCounter { source: records.rest(), line: Rc::clone(&line), room: MESSAGE_BYTES };
+    let source = LineCounter {
+        source: records.rest(),
+        line: Rc::clone(&line),
+        room: MESSAGE_BYTES,
+    };
     let mut values = serde_json::Deserializer::from_reader(source);
     let wrong = |error: serde_json::Error| {
         let (line, message) = (first - 1 + error.line().max(1) as u64, error.to_string());
         // Drop serde's position, which is relative to the start of the JSON.
         let why = message.split(" at line ").next().unwrap_or_default();
-        let what = if error.is_io() { "cannot read the JSON" } else { "invalid JSON" };
+        let what = if error.is_io() {
+            "cannot read the JSON"
+        } else {
+            "invalid JSON"
+        };
         refuse(&name, line, None, &format!("{what}: {why}"))
     };
     loop {
@@ -102,7 +124,13 @@ fn json<R: BufRead>(
             Err(error) if error.is_io() => return Err(wrong(error)),
             Err(_) => {}
         }
-        Value { fields, line: &line, take: &mut *take }.deserialize(&mut values).map_err(wrong)?;
+        Value {
+            fields,
+            line: &line,
+            take: &mut *take,
+        }
+        .deserialize(&mut values)
+        .map_err(wrong)?;
     }
 }
 
@@ -118,7 +146,11 @@ impl<R: Read> Read for LineCounter<R> {
         let read = self.source.read(out)?;
         let ends = out[..read].iter().filter(|byte| **byte == b'\n').count();
         self.line.set(self.line.get() + ends as u64);
-        let room = if ends > 0 { Some(MESSAGE_BYTES) } else { self.room.checked_sub(read) };
+        let room = if ends > 0 {
+            Some(MESSAGE_BYTES)
+        } else {
+            self.room.checked_sub(read)
+        };
         self.room = room.ok_or_else(|| io::Error::other(exceeded("the line", MESSAGE_BYTES)))?;
         Ok(read)
     }
@@ -133,7 +165,11 @@ struct Value<'v> {
 
 impl Value<'_> {
     fn again(&mut self) -> Value<'_> {
-        Value { fields: self.fields, line: self.line, take: &mut *self.take }
+        Value {
+            fields: self.fields,
+            line: self.line,
+            take: &mut *self.take,
+        }
     }
 
     fn emit<E>(self, entry: Entry<'_>) -> std::result::Result<(), E> {
@@ -188,7 +224,8 @@ impl<'de> Visitor<'de> for Value<'_> {
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> std::result::Result<(), A::Error> {
         let line = self.line.get();
-        let (mut found, mut is_first, mut is_report): (Option<(usize, String)>, _, _) = (None, true, false);
+        let (mut found, mut is_first, mut is_report): (Option<(usize, String)>, _, _) =
+            (None, true, false);
         while let Some(key) = object.next_key::<String>()? {
             // `-o json` has the rows of a report in `data`.
             if is_report && key == "data" {
@@ -208,7 +245,12 @@ impl<'de> Visitor<'de> for Value<'_> {
                 None => _ = object.next_value::<IgnoredAny>()?,
             }
         }
-        (self.take)(line, found.as_ref().map_or(Entry::Nameless, |(_, id)| Entry::Text(id)));
+        (self.take)(
+            line,
+            found
+                .as_ref()
+                .map_or(Entry::Nameless, |(_, id)| Entry::Text(id)),
+        );
         Ok(())
     }
 }
@@ -252,7 +294,10 @@ impl IdList {
                 Entry::Nameless => false,
             };
             if !may_be_empty && self.ids.len() + self.malformed.len() == before {
-                self.malformed.push(Malformed { line: Some(line), word: String::new() });
+                self.malformed.push(Malformed {
+                    line: Some(line),
+                    word: String::new(),
+                });
             }
         })?;
         if self.has_too_many_malformed() {
@@ -276,12 +321,20 @@ impl IdList {
             if position == 0 && is_list_number(word) && text.trim() != word {
                 continue;
             }
-            let parts =
-                word.split([',', ';', '|']).map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()));
-            match parts.filter(|part| !part.is_empty()).map(parse_uuid).collect::<Result<Vec<Uuid>, _>>() {
+            let parts = word
+                .split([',', ';', '|'])
+                .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()));
+            match parts
+                .filter(|part| !part.is_empty())
+                .map(parse_uuid)
+                .collect::<Result<Vec<Uuid>, _>>()
+            {
                 Ok(ids) => self.ids.extend(ids),
                 // This may be a table row without its heading, so we cannot tell which of its ids are meant.
-                Err(error) => self.malformed.push(Malformed { line, word: error.word().to_owned() }),
+                Err(error) => self.malformed.push(Malformed {
+                    line,
+                    word: error.word().to_owned(),
+                }),
             }
         }
     }
@@ -318,20 +371,34 @@ mod tests {
     fn read(text: &[u8]) -> Result<(Vec<Uuid>, Vec<u64>)> {
         let mut list = IdList::default();
         list.read("ids.txt", text)?;
-        let lines = list.malformed.iter().filter_map(|malformed| malformed.line).collect();
+        let lines = list
+            .malformed
+            .iter()
+            .filter_map(|malformed| malformed.line)
+            .collect();
         Ok((list.distinct().0, lines))
     }
 
     #[test]
     fn a_text_that_is_no_id_list_is_refused() {
-        assert_eq!(read("x\n".repeat(MALFORMED_IDS).as_bytes()).unwrap().1.len(), MALFORMED_IDS);
+        assert_eq!(
+            read("x\n".repeat(MALFORMED_IDS).as_bytes())
+                .unwrap()
+                .1
+                .len(),
+            MALFORMED_IDS
+        );
         assert!(read("x ".repeat(MALFORMED_IDS + 1).as_bytes()).is_err());
     }
 
     #[test]
     fn later_lines_of_json_are_limited_too() {
         let read = |text: &[u8]| {
-            let mut source = LineCounter { source: text, line: Rc::default(), room: 3 };
+            let mut source = LineCounter {
+                source: text,
+                line: Rc::default(),
+                room: 3,
+            };
             io::copy(&mut source, &mut io::sink())
         };
         assert!(read(b"abc").is_ok() && read(b"abcd").is_err());
@@ -351,7 +418,9 @@ mod tests {
             format!(
                 "{{\"stream_id\":\"{B}\",\"message_id\":\"{B}\",\"dead_letter_id\":\"{A}\"}}\n{{\"MessageId\":\"{B}\"}}\n"
             ),
-            format!("{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n{{\n  \"message_id\": \"{B}\"\n}}\n"),
+            format!(
+                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n{{\n  \"message_id\": \"{B}\"\n}}\n"
+            ),
             format!(
                 "{{\"kind\": \"x\", \"data\": [{{\"id\": \"{A}\"}}, {{\"id\": \"{B}\"}}], \"page\": null}}"
             ),
@@ -362,10 +431,16 @@ mod tests {
             format!("{upper};{B};\n"),
             format!("* `{A}` | <{B}>."),
         ] {
-            assert_eq!(read(text.as_bytes()).unwrap(), (vec![a, b], vec![]), "{text}");
+            assert_eq!(
+                read(text.as_bytes()).unwrap(),
+                (vec![a, b], vec![]),
+                "{text}"
+            );
         }
-        let utf16: Vec<u8> =
-            format!("\u{feff}{A}\r\n{B}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let utf16: Vec<u8> = format!("\u{feff}{A}\r\n{B}")
+            .encode_utf16()
+            .flat_map(u16::to_le_bytes)
+            .collect();
         assert_eq!(read(&utf16).unwrap(), (vec![a, b], vec![]));
     }
 
@@ -374,16 +449,26 @@ mod tests {
         for (text, lines) in [
             (format!("{A}\n\nnull\n{}\n", &A[..35]), vec![3, 4]),
             (format!("\"{A}\"\nnull\n"), vec![2]),
-            (format!("[\n\"{A}\",\n null,\n7,\n{{\"stream_id\": \"{B}\"}}]"), vec![3, 4, 5]),
+            (
+                format!("[\n\"{A}\",\n null,\n7,\n{{\"stream_id\": \"{B}\"}}]"),
+                vec![3, 4, 5],
+            ),
             (format!("message_id,n\n{A},1\n,2\n"), vec![3]),
             (format!("{A}\n\"\"\n"), vec![2]),
             (format!("[\"{A}\",\n\"\"]"), vec![2]),
             (format!("{A} 12\n3.\n"), vec![1, 2]),
         ] {
-            assert_eq!(read(text.as_bytes()).unwrap(), (vec![A.parse().unwrap()], lines), "{text}");
+            assert_eq!(
+                read(text.as_bytes()).unwrap(),
+                (vec![A.parse().unwrap()], lines),
+                "{text}"
+            );
         }
         for (text, why) in [
-            (format!("\n[\n\"{A}\",\n}}\n").into_bytes(), "ids.txt, line 4: invalid JSON: "),
+            (
+                format!("\n[\n\"{A}\",\n}}\n").into_bytes(),
+                "ids.txt, line 4: invalid JSON: ",
+            ),
             (b"a\nM\xfcller".to_vec(), "ids.txt, line 2: the byte 0xFC"),
         ] {
             let message = read(&text).unwrap_err().to_string();
@@ -394,9 +479,20 @@ mod tests {
     #[test]
     fn arguments_keep_their_order_and_what_was_wrong() {
         let mut list = IdList::default();
-        [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"].iter().for_each(|text| list.take(None, text));
-        assert_eq!(list.malformed, [Malformed { line: None, word: "junk".to_owned() }]);
-        assert_eq!(list.distinct(), (vec![A.parse().unwrap(), B.parse().unwrap()], 1));
+        [&format!("{A} {B}"), "", &format!("{{{A}}}"), "junk"]
+            .iter()
+            .for_each(|text| list.take(None, text));
+        assert_eq!(
+            list.malformed,
+            [Malformed {
+                line: None,
+                word: "junk".to_owned()
+            }]
+        );
+        assert_eq!(
+            list.distinct(),
+            (vec![A.parse().unwrap(), B.parse().unwrap()], 1)
+        );
     }
 
     proptest! {

@@ -31,7 +31,11 @@ pub const REPORTED_MISTAKES: usize = 100;
 
 /// Says that `what` exceeds a limit in bytes.
 pub fn exceeded(what: &str, limit: usize) -> String {
-    let size = if limit >= MIB { format!("{} MiB", limit / MIB) } else { format!("{} KiB", limit / 1024) };
+    let size = if limit >= MIB {
+        format!("{} MiB", limit / MIB)
+    } else {
+        format!("{} KiB", limit / 1024)
+    };
     format!("{what} exceeds the limit of {size}")
 }
 
@@ -40,7 +44,10 @@ pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     interruptible(|| source.take(limit as u64 + 1).read_to_end(&mut bytes))?;
     if bytes.len() > limit {
-        return Err(io::Error::new(io::ErrorKind::FileTooLarge, exceeded("its size", limit)));
+        return Err(io::Error::new(
+            io::ErrorKind::FileTooLarge,
+            exceeded("its size", limit),
+        ));
     }
     Ok(bytes)
 }
@@ -64,7 +71,13 @@ mod tests {
     #[test]
     fn reading_stops_just_past_the_limit() {
         assert_eq!(read_text(&b"abcd"[..], 4).unwrap(), "abcd");
-        assert_eq!(read_text(&b"abcde"[..], 4).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
-        assert_eq!(read_bytes(io::repeat(b'a'), 4).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+        assert_eq!(
+            read_text(&b"abcde"[..], 4).unwrap_err().kind(),
+            io::ErrorKind::FileTooLarge
+        );
+        assert_eq!(
+            read_bytes(io::repeat(b'a'), 4).unwrap_err().kind(),
+            io::ErrorKind::FileTooLarge
+        );
     }
 }

@@ -28,10 +28,20 @@ impl<R: BufRead> Records<R> {
     /// `name` identifies the source in error messages. A record of more than `limit` bytes is an error.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
-        let first =
-            head.iter().position(|byte| matches!(byte, b'\r' | b'\n')).map_or(&[][..], |at| &head[at..]);
-        let end = if matches!(first, [b'\r', next, ..] if *next != b'\n') { b'\r' } else { b'\n' };
-        let start = if head.starts_with(MARK) { MARK.len() } else { 0 };
+        let first = head
+            .iter()
+            .position(|byte| matches!(byte, b'\r' | b'\n'))
+            .map_or(&[][..], |at| &head[at..]);
+        let end = if matches!(first, [b'\r', next, ..] if *next != b'\n') {
+            b'\r'
+        } else {
+            b'\n'
+        };
+        let start = if head.starts_with(MARK) {
+            MARK.len()
+        } else {
+            0
+        };
         source.consume(start);
         Ok(Self {
             name: name.to_owned(),
@@ -65,12 +75,20 @@ impl<R: BufRead> Records<R> {
             loop {
                 let from = self.bytes.len();
                 let room = (self.limit + 1 - from) as u64;
-                let read = self.source.by_ref().take(room).read_until(self.end, &mut self.bytes);
+                let read = self
+                    .source
+                    .by_ref()
+                    .take(room)
+                    .read_until(self.end, &mut self.bytes);
                 if read.map_err(|error| unreadable(&self.name, error))? == 0 {
                     break;
                 }
                 if self.bytes.len() > self.limit {
-                    let what = if from == 0 { "the line" } else { "a quotation mark is missing, or the row" };
+                    let what = if from == 0 {
+                        "the line"
+                    } else {
+                        "a quotation mark is missing, or the row"
+                    };
                     return Err(self.refuse(None, &exceeded(what, self.limit)));
                 }
                 self.lines += 1;
@@ -92,8 +110,14 @@ impl<R: BufRead> Records<R> {
     /// Peeks at the next byte that is not white space.
     pub fn first_sign(&mut self) -> Result<Option<u8>> {
         loop {
-            let head = self.source.fill_buf().map_err(|error| unreadable(&self.name, error))?;
-            let blank = head.iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+            let head = self
+                .source
+                .fill_buf()
+                .map_err(|error| unreadable(&self.name, error))?;
+            let blank = head
+                .iter()
+                .take_while(|byte| byte.is_ascii_whitespace())
+                .count();
             if blank < head.len() || head.is_empty() {
                 return Ok(head.get(blank).copied());
             }
@@ -153,7 +177,9 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
 
 /// Builds an error that points at a line and, optionally, a column.
 pub fn refuse(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
-    let column = column.map(|column| format!(", column {column}")).unwrap_or_default();
+    let column = column
+        .map(|column| format!(", column {column}"))
+        .unwrap_or_default();
     Error::usage(format!("{name}, line {line}{column}: {}", abbreviate(why)))
 }
 
@@ -167,11 +193,17 @@ mod tests {
 
     #[test]
     fn a_record_past_the_limit_is_refused_without_reading_on() {
-        let mut endless = Records::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4).unwrap();
+        let mut endless =
+            Records::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4).unwrap();
         assert!(endless.next_line().unwrap());
         assert!(endless.next_line().is_err());
         assert_eq!((endless.line(), endless.record().len()), (2, 5));
-        assert!(Records::new("x", &b"\"a\nb\"\n"[..], 4).unwrap().next_record().is_err());
+        assert!(
+            Records::new("x", &b"\"a\nb\"\n"[..], 4)
+                .unwrap()
+                .next_record()
+                .is_err()
+        );
     }
 
     #[test]
@@ -183,10 +215,17 @@ mod tests {
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
                 let (start, length) = (usize::try_from(start).unwrap(), length);
-                assert_eq!(super::text(&text.as_bytes()[start..start + length]), records.text());
+                assert_eq!(
+                    super::text(&text.as_bytes()[start..start + length]),
+                    records.text()
+                );
                 read.push((records.line(), records.text().unwrap().to_owned()));
             }
-            let expected = [(1, "a".to_owned()), (4, format!("\"b{end}c\"")), (6, "d".to_owned())];
+            let expected = [
+                (1, "a".to_owned()),
+                (4, format!("\"b{end}c\"")),
+                (6, "d".to_owned()),
+            ];
             assert_eq!(read, expected, "{end:?}");
         }
     }
@@ -195,9 +234,12 @@ mod tests {
     fn another_code_page_is_named_with_its_line() {
         let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
-        let message = records.refuse(None, &records.text().unwrap_err()).to_string();
+        let message = records
+            .refuse(None, &records.text().unwrap_err())
+            .to_string();
         assert!(
-            message.starts_with("letters.csv, line 2: the byte 0xFC") && message.contains("Windows-1252"),
+            message.starts_with("letters.csv, line 2: the byte 0xFC")
+                && message.contains("Windows-1252"),
             "{message}"
         );
     }

@@ -19,17 +19,39 @@ struct Separator {
 impl Separator {
     /// Ordered from least to most likely.
     const ALL: [Self; 6] = [
-        Self { sign: '|', spaced: false },
-        Self { sign: '\t', spaced: false },
-        Self { sign: ';', spaced: false },
-        Self { sign: ';', spaced: true },
-        Self { sign: ',', spaced: false },
-        Self { sign: ',', spaced: true },
+        Self {
+            sign: '|',
+            spaced: false,
+        },
+        Self {
+            sign: '\t',
+            spaced: false,
+        },
+        Self {
+            sign: ';',
+            spaced: false,
+        },
+        Self {
+            sign: ';',
+            spaced: true,
+        },
+        Self {
+            sign: ',',
+            spaced: false,
+        },
+        Self {
+            sign: ',',
+            spaced: true,
+        },
     ];
 
     /// A padded separator matches only if every occurrence in the heading is padded.
     fn is_of(self, heading: &str) -> bool {
-        !self.spaced || heading.split(self.sign).skip(1).all(|name| name.starts_with(' '))
+        !self.spaced
+            || heading
+                .split(self.sign)
+                .skip(1)
+                .all(|name| name.starts_with(' '))
     }
 }
 
@@ -56,10 +78,14 @@ impl Heading {
                 return Err(records.refuse(None, &exceeded("the header", HEADING_BYTES)));
             }
             let line = records.text().map_err(|why| records.refuse(None, &why))?;
-            let Some(heading) = Self::best(line, wanted) else { continue };
+            let Some(heading) = Self::best(line, wanted) else {
+                continue;
+            };
             if heading.count(wanted) == wanted.len() {
                 return match wanted.iter().find(|name| heading.has_twice(name)) {
-                    Some(name) => Err(records.refuse(Some(name), "the column appears twice in the header")),
+                    Some(name) => {
+                        Err(records.refuse(Some(name), "the column appears twice in the header"))
+                    }
                     None => Ok(heading),
                 };
             }
@@ -73,11 +99,21 @@ impl Heading {
         let Some((line, heading)) = likely else {
             return Err(records.refuse(None, "the input is empty and has no header"));
         };
-        let missing: Vec<&str> =
-            wanted.iter().filter(|name| heading.place(name).is_none()).copied().collect();
-        let why = format!("the header has no column {}", missing.join(" and no column "));
-        Err(super::records::refuse(records.name(), line, None, &why)
-            .hint(format!("available columns: {}", abbreviate(&heading.names.join(", ")))))
+        let missing: Vec<&str> = wanted
+            .iter()
+            .filter(|name| heading.place(name).is_none())
+            .copied()
+            .collect();
+        let why = format!(
+            "the header has no column {}",
+            missing.join(" and no column ")
+        );
+        Err(
+            super::records::refuse(records.name(), line, None, &why).hint(format!(
+                "available columns: {}",
+                abbreviate(&heading.names.join(", "))
+            )),
+        )
     }
 
     /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
@@ -92,7 +128,9 @@ impl Heading {
 
     /// Splits a line with the separator that yields the most `wanted` columns.
     fn best(line: &str, wanted: &[&str]) -> Option<Self> {
-        let separators = Separator::ALL.into_iter().filter(|separator| separator.is_of(line));
+        let separators = Separator::ALL
+            .into_iter()
+            .filter(|separator| separator.is_of(line));
         let readings = separators.filter_map(|separator| Self::read(line, separator));
         readings.max_by_key(|heading| (heading.count(wanted), heading.names.len()))
     }
@@ -108,11 +146,18 @@ impl Heading {
             names.pop();
         }
         let quoted = line.matches('"').count() >= 2 * names.len();
-        Some(Self { separator, names, quoted })
+        Some(Self {
+            separator,
+            names,
+            quoted,
+        })
     }
 
     fn count(&self, wanted: &[&str]) -> usize {
-        wanted.iter().filter(|name| self.place(name).is_some()).count()
+        wanted
+            .iter()
+            .filter(|name| self.place(name).is_some())
+            .count()
     }
 
     /// The index of a column, ignoring case and word separators.
@@ -124,7 +169,14 @@ impl Heading {
     /// Whether a name may mean either of two columns.
     pub fn has_twice(&self, name: &str) -> bool {
         let exactly = self.names.iter().filter(|known| *known == name).count();
-        exactly > 1 || exactly == 0 && self.names.iter().filter(|known| same_name(known, name)).count() > 1
+        exactly > 1
+            || exactly == 0
+                && self
+                    .names
+                    .iter()
+                    .filter(|known| same_name(known, name))
+                    .count()
+                    > 1
     }
 
     pub fn names(&self) -> &[String] {
@@ -147,7 +199,10 @@ impl Heading {
         }
         if fields.len() != self.names.len() {
             let found = counted(fields.len(), "field", "fields");
-            return Err(format!("the row has {found}, but the header has {}", self.names.len()));
+            return Err(format!(
+                "the row has {found}, but the header has {}",
+                self.names.len()
+            ));
         }
         Ok(Some(fields))
     }
@@ -156,7 +211,10 @@ impl Heading {
 /// Compares names, ignoring case and word separators.
 pub fn same_name(one: &str, other: &str) -> bool {
     let folded = |name: &str| -> String {
-        name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+        name.chars()
+            .filter(|c| c.is_alphanumeric())
+            .flat_map(char::to_lowercase)
+            .collect()
     };
     let name = folded(one);
     !name.is_empty() && name == folded(other)
@@ -219,7 +277,8 @@ mod tests {
 
     fn read(text: &str, wanted: &[&str]) -> Result<(Heading, Vec<Row>), String> {
         let to_message = |error: crate::error::Error| error.to_string();
-        let mut records = Records::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
+        let mut records =
+            Records::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
         let heading = Heading::find(&mut records, wanted).map_err(to_message)?;
         let mut rows = Vec::new();
         while records.next_record().map_err(to_message)? {
@@ -253,7 +312,11 @@ mod tests {
             "Report of 5\" pipes,,,\n,,,\nsaga_id,note,,\n7,a b,,\n,,,\n",
         ] {
             let (heading, rows) = read(text, &["saga_id", "note"]).unwrap();
-            assert_eq!((heading.place("saga_id"), rows), (Some(0), expected.clone()), "{text}");
+            assert_eq!(
+                (heading.place("saga_id"), rows),
+                (Some(0), expected.clone()),
+                "{text}"
+            );
         }
     }
 
@@ -261,8 +324,14 @@ mod tests {
     fn table_errors_name_their_position() {
         for (text, why) in [
             ("", "x.csv, line 1: the input is empty"),
-            ("Report\nid,note\n7,a\n", "x.csv, line 2: the header has no column saga_id"),
-            ("saga_id,note\n7,1,5\n", "the row has 3 fields, but the header has 2"),
+            (
+                "Report\nid,note\n7,a\n",
+                "x.csv, line 2: the header has no column saga_id",
+            ),
+            (
+                "saga_id,note\n7,1,5\n",
+                "the row has 3 fields, but the header has 2",
+            ),
             ("saga_id,note\n7\n", "the row has 1 field,"),
             (
                 "Saga ID,SAGA_ID\n7,8\n",

@@ -8,8 +8,11 @@ use regex_lite::Regex;
 const FORMS: &str = "`2026-12-22T21:00:00+00:00` or `2026-12-22 21:00:00Z`";
 
 static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let (day, time, offset) =
-        (r"\d{4,6}-\d\d-\d\d", r"\d\d:\d\d(:\d\d(\.\d+)?)?", r"(Z|[+-]\d\d(:?\d\d)?(:?\d\d)?)");
+    let (day, time, offset) = (
+        r"\d{4,6}-\d\d-\d\d",
+        r"\d\d:\d\d(:\d\d(\.\d+)?)?",
+        r"(Z|[+-]\d\d(:?\d\d)?(:?\d\d)?)",
+    );
     Regex::new(&format!("^{day}[T ]{time} ?{offset}( BC)?$")).ok()
 });
 
@@ -49,7 +52,12 @@ mod tests {
             "",
             "yesterday",
         ] {
-            assert!(check(text).unwrap_err().contains("2026-12-22T21:00:00+00:00"), "{text}");
+            assert!(
+                check(text)
+                    .unwrap_err()
+                    .contains("2026-12-22T21:00:00+00:00"),
+                "{text}"
+            );
         }
     }
 }

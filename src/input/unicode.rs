@@ -32,7 +32,10 @@ impl Encoding {
     /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error says what the file is
     /// instead.
     pub fn of(head: &[u8]) -> Result<Self, String> {
-        if let Some((_, what)) = NOT_PLAIN_TEXT.iter().find(|(first, _)| head.starts_with(first)) {
+        if let Some((_, what)) = NOT_PLAIN_TEXT
+            .iter()
+            .find(|(first, _)| head.starts_with(first))
+        {
             return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
         }
         // Text never contains NUL, so alternating NULs indicate UTF-16.
@@ -60,7 +63,11 @@ pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
         Err(what) => return Err(io::Error::new(io::ErrorKind::InvalidData, what)),
     };
     let decoder = Some(utf16.new_decoder_with_bom_removal());
-    Ok(Box::new(BufReader::new(Decoded { source, decoder, text: Cursor::default() })))
+    Ok(Box::new(BufReader::new(Decoded {
+        source,
+        decoder,
+        text: Cursor::default(),
+    })))
 }
 
 struct Decoded<R> {
@@ -74,13 +81,16 @@ struct Decoded<R> {
 impl<R: Read> Read for Decoded<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         while self.text.position() == self.text.get_ref().len() as u64 {
-            let Some(decoder) = &mut self.decoder else { return Ok(0) };
+            let Some(decoder) = &mut self.decoder else {
+                return Ok(0);
+            };
             let bytes = self.source.fill_buf()?;
             let last = bytes.is_empty();
             let mut text = std::mem::take(&mut self.text).into_inner();
             text.clear();
             text.reserve(8 * 1024);
-            let (result, read) = decoder.decode_to_string_without_replacement(bytes, &mut text, last);
+            let (result, read) =
+                decoder.decode_to_string_without_replacement(bytes, &mut text, last);
             self.source.consume(read);
             match result {
                 DecoderResult::Malformed(..) => {
@@ -101,7 +111,13 @@ mod tests {
     use super::*;
 
     fn utf16(text: &str, low_first: bool) -> Vec<u8> {
-        let bytes = |unit: u16| if low_first { unit.to_le_bytes() } else { unit.to_be_bytes() };
+        let bytes = |unit: u16| {
+            if low_first {
+                unit.to_le_bytes()
+            } else {
+                unit.to_be_bytes()
+            }
+        };
         text.encode_utf16().flat_map(bytes).collect()
     }
 
@@ -115,7 +131,10 @@ mod tests {
         let text = "saga_id;Betrag\r\n7;12,50 € 🧦\r\n".repeat(1_000);
         for low_first in [true, false] {
             assert_eq!(read(&utf16(&text, low_first)).unwrap(), text);
-            assert_eq!(read(&utf16(&format!("\u{feff}{text}"), low_first)).unwrap(), text);
+            assert_eq!(
+                read(&utf16(&format!("\u{feff}{text}"), low_first)).unwrap(),
+                text
+            );
         }
         for short in ["", "a", "ab\n", &text] {
             assert_eq!(read(short.as_bytes()).unwrap(), short);
@@ -131,7 +150,10 @@ mod tests {
             (b"\xff\xfea\0\0\xd8a\0", "invalid UTF-16"),
         ] {
             let message = read(bytes).unwrap_err().to_string();
-            assert!(message.contains(what) && message.contains("UTF-8"), "{message}");
+            assert!(
+                message.contains(what) && message.contains("UTF-8"),
+                "{message}"
+            );
         }
     }
 }

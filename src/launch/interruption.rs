@@ -46,10 +46,11 @@ pub(super) async fn interruptible<T>(
     let operation = progress.operation();
     if progress.phase() == Phase::Committing {
         // This is polled each time the command makes progress.
-        let between_chunks = std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
-            (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
-            _ => Poll::Pending,
-        });
+        let between_chunks =
+            std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
+                (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
+                _ => Poll::Pending,
+            });
         tokio::select! {
             biased;
             done = &mut command => return Ok(done),
@@ -64,9 +65,13 @@ pub(super) async fn interruptible<T>(
                 "the request stays with the runner; check on it with {}",
                 command!("operation show {id}")
             ))
-            .hint(format!("or stop it with {}", command!("operation cancel {id}"))),
-        (Some(Unfinished::Repair), ..) => error
-            .hint("run the same command again; it checks the repair's progress and won't repeat any work"),
+            .hint(format!(
+                "or stop it with {}",
+                command!("operation cancel {id}")
+            )),
+        (Some(Unfinished::Repair), ..) => error.hint(
+            "run the same command again; it checks the repair's progress and won't repeat any work",
+        ),
         (_, Phase::Committing, Some(operation)) => error.hint(format!(
             "the change may or may not have been committed; run {} to check",
             command!("audit show {operation}")
@@ -74,12 +79,21 @@ pub(super) async fn interruptible<T>(
         (.., Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
         _ => error,
     };
-    Err(Interruption { error, backends: progress.backends() })
+    Err(Interruption {
+        error,
+        backends: progress.backends(),
+    })
 }
 
 /// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last committed one.
 fn resumable(error: Error, operation: Uuid) -> Error {
     error
-        .hint(format!("committed work is kept; resume with {}", command!("operation resume {operation}")))
-        .hint(format!("or cancel the rest with {}", command!("operation cancel {operation}")))
+        .hint(format!(
+            "committed work is kept; resume with {}",
+            command!("operation resume {operation}")
+        ))
+        .hint(format!(
+            "or cancel the rest with {}",
+            command!("operation cancel {operation}")
+        ))
 }

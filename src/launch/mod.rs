@@ -37,13 +37,22 @@ impl Launch {
         let settings = resolve(&self.globals.connection, &self.env)?;
         console.warn_of_configuration(settings.left_out.as_deref());
         tracing::debug!("connect to {}", settings.target);
-        settings.target.notes.iter().for_each(|note| tracing::debug!("{note}"));
+        settings
+            .target
+            .notes
+            .iter()
+            .for_each(|note| tracing::debug!("{note}"));
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
-            .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
-        let mut store =
-            Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
+            .map_err(|error| {
+                Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
+            })?;
+        let mut store = Store::new(
+            settings.target.clone(),
+            limits(&settings),
+            settings.schemas.value.clone(),
+        );
         if settings.partial_view.value {
             store.accept_partial_view();
             console.warn("results are partial: row-level security may hide rows from this role");
@@ -126,13 +135,24 @@ pub struct Clock {
 
 impl Clock {
     pub fn of(env: &Env) -> Result<Self> {
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let now = Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
+        let since_epoch = SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default();
+        let now =
+            Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
         let began = std::time::Instant::now();
         match env.var("WHIZBANG_NOW") {
-            None => Ok(Self { now, began, given: false }),
+            None => Ok(Self {
+                now,
+                began,
+                given: false,
+            }),
             Some(text) => parse_time(text, now)
-                .map(|now| Self { now, began, given: true })
+                .map(|now| Self {
+                    now,
+                    began,
+                    given: true,
+                })
                 .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}"))),
         }
     }

@@ -26,7 +26,10 @@ async fn received(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
             stop_reading_on(kind.as_raw_value());
-            while signal.recv().await.is_some() && kind == SignalKind::interrupt() && child_has_terminal() {}
+            while signal.recv().await.is_some()
+                && kind == SignalKind::interrupt()
+                && child_has_terminal()
+            {}
         }
         // Without a handler the signal ends the process by itself.
         Err(_) => std::future::pending().await,
@@ -43,13 +46,18 @@ async fn ignores_hangup() -> bool {
 /// The bit mask of ignored signals. Only Linux exposes it.
 fn ignored_signals() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
-    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    let ignored = status
+        .lines()
+        .find_map(|line| line.strip_prefix("SigIgn:"))?;
     u64::from_str_radix(ignored.trim(), 16).ok()
 }
 
 /// Tests whether SIGHUP is ignored, by checking whether a child shell survives it.
 async fn passes_hangup_on() -> bool {
-    let survived = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status().await;
+    let survived = Command::new("/bin/sh")
+        .args(["-c", "kill -HUP $$"])
+        .status()
+        .await;
     // When in doubt, do not kill a command that may be running under `nohup`.
     survived.map_or(true, |status| status.success())
 }
@@ -60,7 +68,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_child_tells_the_same_of_sighup_as_the_system() {
-        let Some(ignored) = ignored_signals() else { return };
+        let Some(ignored) = ignored_signals() else {
+            return;
+        };
         assert_eq!(passes_hangup_on().await, ignored & 1 == 1);
     }
 }

@@ -31,19 +31,31 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
         WebhookFormat::Teams => teams(&title(&alert, event), &blocks(&alert, entries)),
         WebhookFormat::Json => plain_json(&alert, event, entries),
     };
-    let mut bodies = (0..=MOST_ENTRIES).rev().map(|entries| render(entries).to_string());
-    bodies.find(|body| body.len() <= BODY_BYTES).unwrap_or_default()
+    let mut bodies = (0..=MOST_ENTRIES)
+        .rev()
+        .map(|entries| render(entries).to_string());
+    bodies
+        .find(|body| body.len() <= BODY_BYTES)
+        .unwrap_or_default()
 }
 
 fn title(alert: &Alert, event: Event) -> String {
     let (subject, source) = (&alert.subject, alert.source);
     let problems = counted(alert.problems.len(), "problem", "problems");
     short(&match event {
-        Event::Problem => format!("{}: {problems} in {subject} (whizbang {source})", alert.state().name()),
+        Event::Problem => format!(
+            "{}: {problems} in {subject} (whizbang {source})",
+            alert.state().name()
+        ),
         Event::Worse => {
-            format!("{}, getting worse: {problems} in {subject} (whizbang {source})", alert.state().name())
+            format!(
+                "{}, getting worse: {problems} in {subject} (whizbang {source})",
+                alert.state().name()
+            )
         }
-        Event::Resolved => format!("Resolved: whizbang {source} no longer reports problems in {subject}"),
+        Event::Resolved => {
+            format!("Resolved: whizbang {source} no longer reports problems in {subject}")
+        }
         Event::Report => format!("Report on {subject}: {problems} open"),
     })
 }
@@ -58,7 +70,11 @@ fn short(text: &str) -> String {
 fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
     let mut blocks = Vec::new();
     for problem in alert.problems.iter().take(entries) {
-        blocks.push(Block::Text(short(&format!("{}: {}", problem.state.name(), problem.text))));
+        blocks.push(Block::Text(short(&format!(
+            "{}: {}",
+            problem.state.name(),
+            problem.text
+        ))));
         blocks.extend(problem.command.as_deref().map(short).map(Block::Command));
     }
     if !alert.tenants.is_empty() {
@@ -68,16 +84,28 @@ fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
             .take(MOST_TENANTS)
             .map(|(name, count)| format!("{name} ({count})"))
             .collect();
-        let more = if alert.tenants.len() > MOST_TENANTS { " and others" } else { "" };
+        let more = if alert.tenants.len() > MOST_TENANTS {
+            " and others"
+        } else {
+            ""
+        };
         blocks.push(Block::Text(short(&format!(
             "Tenants with recent dead letters: {}{more}",
             tenants.join(", ")
         ))));
     }
-    blocks.extend(alert.notes.iter().take(entries).map(|note| Block::Text(short(note))));
+    blocks.extend(
+        alert
+            .notes
+            .iter()
+            .take(entries)
+            .map(|note| Block::Text(short(note))),
+    );
     blocks.extend(match omitted(alert, entries) {
         0 => None,
-        more => Some(Block::Text(format!("{more} more not shown. See the command's output."))),
+        more => Some(Block::Text(format!(
+            "{more} more not shown. See the command's output."
+        ))),
     });
     blocks
 }
@@ -87,7 +115,11 @@ fn omitted(alert: &Alert, entries: usize) -> usize {
 }
 
 fn slack(title: &str, blocks: &[Block]) -> Value {
-    let escaped = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    let escaped = |text: &str| {
+        text.replace('&', "&amp;")
+            .replace('<', "&lt;")
+            .replace('>', "&gt;")
+    };
     let plain = |text: &str| json!({"type": "section", "text": {"type": "plain_text", "text": escaped(text), "emoji": false}});
     let block = |block: &Block| match block {
         // A backquote would end the code span. `verbatim` turns off automatic links and mentions.
@@ -96,7 +128,10 @@ fn slack(title: &str, blocks: &[Block]) -> Value {
         }
         Block::Text(text) | Block::Command(text) => plain(text),
     };
-    let blocks: Vec<Value> = [plain(title)].into_iter().chain(blocks.iter().map(block)).collect();
+    let blocks: Vec<Value> = [plain(title)]
+        .into_iter()
+        .chain(blocks.iter().map(block))
+        .collect();
     json!({"text": escaped(title), "mrkdwn": false, "blocks": blocks})
 }
 
@@ -107,8 +142,10 @@ fn teams(title: &str, blocks: &[Block]) -> Value {
         Block::Text(text) => run(text, "fontType", "Default"),
         Block::Command(command) => run(command, "fontType", "Monospace"),
     };
-    let body: Vec<Value> =
-        [run(title, "weight", "Bolder")].into_iter().chain(blocks.iter().map(block)).collect();
+    let body: Vec<Value> = [run(title, "weight", "Bolder")]
+        .into_iter()
+        .chain(blocks.iter().map(block))
+        .collect();
     json!({"type": "message", "attachments": [{
         "contentType": "application/vnd.microsoft.card.adaptive",
         "content": {"type": "AdaptiveCard", "version": "1.4", "body": body},
@@ -163,18 +200,26 @@ mod tests {
                 tenants,
                 ..Alert::new("check", text)
             };
-            for format in [WebhookFormat::Slack, WebhookFormat::Teams, WebhookFormat::Json] {
+            for format in [
+                WebhookFormat::Slack,
+                WebhookFormat::Teams,
+                WebhookFormat::Json,
+            ] {
                 let body = body(format, &alert, Event::Problem);
                 assert!(
-                    body.len() <= 28_000 && (body.contains("more not shown") || body.contains("omitted"))
+                    body.len() <= 28_000
+                        && (body.contains("more not shown") || body.contains("omitted"))
                 );
                 let message: Value = serde_json::from_str(&body).unwrap();
                 let blocks = message["blocks"].as_array().cloned().unwrap_or_default();
                 assert!(blocks.len() <= 50);
                 assert!(
-                    blocks
-                        .iter()
-                        .all(|block| block["text"]["text"].as_str().unwrap().chars().count() <= 3000)
+                    blocks.iter().all(|block| block["text"]["text"]
+                        .as_str()
+                        .unwrap()
+                        .chars()
+                        .count()
+                        <= 3000)
                 );
             }
         }

@@ -36,9 +36,16 @@ pub struct Request {
     pub job: Option<String>,
 }
 
-pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, console: &mut Console) {
+pub fn send(
+    request: &Request,
+    result: &Result<Conclusion>,
+    launch: &Launch,
+    console: &mut Console,
+) {
     let mut alert = match result {
-        Ok(Conclusion { alert: Some(alert), .. }) => Alert::clone(alert),
+        Ok(Conclusion {
+            alert: Some(alert), ..
+        }) => Alert::clone(alert),
         Ok(_) => return,
         Err(error)
             if matches!(
@@ -51,11 +58,20 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
         Err(error) => failed(request, error, launch),
     };
     let name = &request.webhook;
-    let is_down = result.as_ref().is_err_and(|error| error.status() == ExitStatus::Unavailable);
-    let mut notifier = Notifier { launch, console, job: None };
+    let is_down = result
+        .as_ref()
+        .is_err_and(|error| error.status() == ExitStatus::Unavailable);
+    let mut notifier = Notifier {
+        launch,
+        console,
+        job: None,
+    };
     let before = match &request.job {
         None => None,
-        Some(_) if is_down => Some(Err(Error::new(ExitStatus::Unavailable, "the database is unavailable"))),
+        Some(_) if is_down => Some(Err(Error::new(
+            ExitStatus::Unavailable,
+            "the database is unavailable",
+        ))),
         Some(job) => Some(notifier.recall(format!("{name} {} {job}", request.source))),
     };
     let (event, before, after) = match before {
@@ -72,16 +88,21 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
             alert.notes.push(format!(
                 "This is posted on every run, because whizbang can't record that it was sent: {why}"
             ));
-            (alert.news(&Posted::default()).0, Posted::default(), Posted::default())
+            (
+                alert.news(&Posted::default()).0,
+                Posted::default(),
+                Posted::default(),
+            )
         }
     };
     let remembered = match event.map(|event| notifier.post(name, alert, event, &before)) {
         None => {
             // Don't wait for an outage to reveal a typo.
             if let Err(error) = Webhook::named(name, &launch.env) {
-                notifier
-                    .console
-                    .warn(&format!("problems could not be posted to {name}: {}", error.with_causes()));
+                notifier.console.warn(&format!(
+                    "problems could not be posted to {name}: {}",
+                    error.with_causes()
+                ));
             }
             after
         }
@@ -90,9 +111,15 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
             after
         }
         Some(Err(Failure { error, not_before })) => {
-            notifier.console.warn(&format!("could not post to {name}: {}", error.with_causes()));
+            notifier.console.warn(&format!(
+                "could not post to {name}: {}",
+                error.with_causes()
+            ));
             // The next run still sees the old state, so it tries again.
-            Posted { not_before, ..before.clone() }
+            Posted {
+                not_before,
+                ..before.clone()
+            }
         }
     };
     if remembered != before {
@@ -103,7 +130,11 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
 /// The alert for a command that could not run.
 fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
-    let subject = flags.fleet.as_deref().or(flags.profile.as_deref()).or(launch.env.var("WHIZBANG_PROFILE"));
+    let subject = flags
+        .fleet
+        .as_deref()
+        .or(flags.profile.as_deref())
+        .or(launch.env.var("WHIZBANG_PROFILE"));
     let problem = Problem {
         key: Some("error".to_owned()),
         state: State::Unknown,
@@ -126,7 +157,13 @@ struct Notifier<'n> {
 
 impl Notifier<'_> {
     fn recall(&mut self, job: String) -> Result<Posted> {
-        let fleet = self.launch.globals.connection.fleet.as_deref().unwrap_or_default();
+        let fleet = self
+            .launch
+            .globals
+            .connection
+            .fleet
+            .as_deref()
+            .unwrap_or_default();
         let (job, posted) = self.on_database(async |context| {
             let job = format!("{job} {fleet} {}", context.settings.schemas.value.key());
             let posted = context.store.notification_state(&job, None).await?;
@@ -138,8 +175,8 @@ impl Notifier<'_> {
 
     fn remember(&mut self, posted: &Posted) {
         let Some(job) = &self.job else { return };
-        if let Err(error) =
-            self.on_database(async |context| context.store.notification_state(job, Some(posted)).await)
+        if let Err(error) = self
+            .on_database(async |context| context.store.notification_state(job, Some(posted)).await)
         {
             self.console.warn(&format!(
                 "the next run may post again, because this post can't be recorded: {}",
@@ -148,28 +185,50 @@ impl Notifier<'_> {
         }
     }
 
-    fn post(&self, name: &str, mut alert: Alert, event: Event, before: &Posted) -> Result<(), Failure> {
+    fn post(
+        &self,
+        name: &str,
+        mut alert: Alert,
+        event: Event,
+        before: &Posted,
+    ) -> Result<(), Failure> {
         let env = &self.launch.env;
         let webhook = Webhook::named(name, env)?;
-        let about_dead_letters =
-            alert.problems.iter().flat_map(|problem| &problem.key).any(|key| key.ends_with("dead-letters"));
-        if about_dead_letters && alert.source == "check" && self.launch.globals.connection.fleet.is_none() {
+        let about_dead_letters = alert
+            .problems
+            .iter()
+            .flat_map(|problem| &problem.key)
+            .any(|key| key.ends_with("dead-letters"));
+        if about_dead_letters
+            && alert.source == "check"
+            && self.launch.globals.connection.fleet.is_none()
+        {
             alert.tenants = self.on_database(tenants).unwrap_or_default();
         }
         alert.redact(&configured_redactor(env).unwrap_or_default());
-        post::post(&webhook.url(env)?, &message::body(webhook.format(), &alert, event), before.not_before)
+        post::post(
+            &webhook.url(env)?,
+            &message::body(webhook.format(), &alert, event),
+            before.not_before,
+        )
     }
 
     /// Connects again. A fleet keeps its state in the database of its first profile.
     fn on_database<T>(&self, work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>) -> Result<T> {
-        let mut launch = Launch { hard_limit: None, ..self.launch.clone() };
+        let mut launch = Launch {
+            hard_limit: None,
+            ..self.launch.clone()
+        };
         let flags = &mut launch.globals.connection;
         flags.timeout = Some(DATABASE_TIMEOUT);
         if let Some(fleet) = flags.fleet.take() {
             flags.profile = fleet_profiles(&fleet, &launch.env)?.into_iter().next();
         }
         // The command has already printed the warnings about the connection.
-        launch.run(&mut Console::recording(self.console.layout().clone(), Vec::new()), work)
+        launch.run(
+            &mut Console::recording(self.console.layout().clone(), Vec::new()),
+            work,
+        )
     }
 }
 
@@ -182,6 +241,12 @@ async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
             None => Ok(Vec::new()),
         }
     });
-    let rows = found.await?.into_iter().flatten().filter(|row| row.customer.is_none());
-    Ok(rows.filter_map(|row| Some((row.tenant?, row.not_recovered))).collect())
+    let rows = found
+        .await?
+        .into_iter()
+        .flatten()
+        .filter(|row| row.customer.is_none());
+    Ok(rows
+        .filter_map(|row| Some((row.tenant?, row.not_recovered)))
+        .collect())
 }

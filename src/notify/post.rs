@@ -26,7 +26,10 @@ pub(super) struct Failure {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        Self { error, not_before: None }
+        Self {
+            error,
+            not_before: None,
+        }
     }
 }
 
@@ -34,31 +37,45 @@ pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Res
     let failed = |why: String| Error::new(ExitStatus::Failed, why);
     let agent = agent();
     for _ in 0..ATTEMPTS {
-        let wait = not_before.map_or(0, |time| time - Utc::now().timestamp()).max(0);
+        let wait = not_before
+            .map_or(0, |time| time - Utc::now().timestamp())
+            .max(0);
         if wait > LONGEST_WAIT {
             break;
         }
         let response = interruptible(|| {
             std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
-            agent.post(url.reveal()).content_type("application/json; charset=utf-8").send(body)
+            agent
+                .post(url.reveal())
+                .content_type("application/json; charset=utf-8")
+                .send(body)
         });
         let response = response.map_err(|error| failed(describe(&error)))?;
         if response.status().is_success() {
             return Ok(());
         }
         // The body is not shown, because it may repeat the URL.
-        let retry_after =
-            response.headers().get("retry-after").and_then(|value| retry_time(value.to_str().ok()?));
-        not_before =
-            Some(retry_after.ok_or_else(|| failed(format!("the webhook answered {}", response.status())))?);
+        let retry_after = response
+            .headers()
+            .get("retry-after")
+            .and_then(|value| retry_time(value.to_str().ok()?));
+        not_before = Some(
+            retry_after
+                .ok_or_else(|| failed(format!("the webhook answered {}", response.status())))?,
+        );
     }
-    Err(Failure { error: failed("the webhook asked us to try again later".to_owned()), not_before })
+    Err(Failure {
+        error: failed("the webhook asked us to try again later".to_owned()),
+        not_before,
+    })
 }
 
 fn agent() -> Agent {
     let system = rustls_native_certs::load_native_certs().certs;
-    let roots: Vec<_> =
-        system.iter().map(|certificate| Certificate::from_der(certificate).to_owned()).collect();
+    let roots: Vec<_> = system
+        .iter()
+        .map(|certificate| Certificate::from_der(certificate).to_owned())
+        .collect();
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .root_certs(RootCerts::new_with_certs(&roots));

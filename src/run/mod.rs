@@ -40,7 +40,10 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     if let Some(shell) = env.var(ASKS_FOR_COMPLETIONS).map(str::to_owned) {
         let answer = completions::answer(&shell, Cli::whole(), &argv, env);
         // Ignore errors, because the shell may have gone away.
-        let _ = streams.stdout.write_all(answer.as_bytes()).and_then(|()| streams.stdout.flush());
+        let _ = streams
+            .stdout
+            .write_all(answer.as_bytes())
+            .and_then(|()| streams.stdout.flush());
         return ExitStatus::Ok;
     }
     // A panic has its own exit code. The hook has already printed the message.
@@ -52,7 +55,10 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
 }
 
 fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
-    let short_ids = ShortIds::among(argv, streams.stdin_is_terminal && streams.stderr_is_terminal);
+    let short_ids = ShortIds::among(
+        argv,
+        streams.stdin_is_terminal && streams.stderr_is_terminal,
+    );
     let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
         Ok(cli) => cli,
         Err(error) => return answer(error, argv, &env, streams),
@@ -62,7 +68,11 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     let clock = Clock::of(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
     let layout = layout(&cli.globals, &env, &streams, now);
-    let colour_notes = colour(cli.globals.output.no_color, &env, streams.stderr_is_terminal);
+    let colour_notes = colour(
+        cli.globals.output.no_color,
+        &env,
+        streams.stderr_is_terminal,
+    );
     let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
     cli.globals.connection.printed().adopt();
     set_interactive(console.interactive());
@@ -72,11 +82,20 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
 
 /// The state that `check` reports if it can't reach the server. It is `None` for other commands.
 fn unreachable(command: &Command) -> Option<State> {
-    if let Command::Check(check) = command { Some(check.unreachable()) } else { None }
+    if let Command::Check(check) = command {
+        Some(check.unreachable())
+    } else {
+        None
+    }
 }
 
 /// Prints an error and returns its exit code.
-fn fail(console: &mut Console, error: &Error, unreachable: Option<State>, argv: &[OsString]) -> ExitStatus {
+fn fail(
+    console: &mut Console,
+    error: &Error,
+    unreachable: Option<State>,
+    argv: &[OsString],
+) -> ExitStatus {
     match unreachable {
         Some(unreachable) => check::unknown(console, error, unreachable),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
@@ -102,7 +121,10 @@ fn names_check(argv: &[OsString]) -> bool {
 
 /// The command's name, such as `dlq list`, even if its arguments are invalid.
 fn named(argv: &[OsString]) -> String {
-    let matches = Cli::command().ignore_errors(true).try_get_matches_from(argv).unwrap_or_default();
+    let matches = Cli::command()
+        .ignore_errors(true)
+        .try_get_matches_from(argv)
+        .unwrap_or_default();
     innermost_command(&matches).0
 }
 
@@ -117,7 +139,10 @@ fn execute(
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(Command::Overview(Overview::default()));
     // These two are the same for every fleet, and must work when the configuration does not.
-    let ignores_fleet = matches!(command, Command::Help(_) | Command::Config(config::Command::Check(_)));
+    let ignores_fleet = matches!(
+        command,
+        Command::Help(_) | Command::Config(config::Command::Check(_))
+    );
     if (ignores_fleet || globals.connection.fleet.is_none())
         && let Some(status) = command.run_alone(console, &globals, &env)?
     {
@@ -129,8 +154,17 @@ fn execute(
         Command::Check(check) => check.limit(),
         _ => None,
     };
-    let words = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-    let launch = Launch { globals, env, argv: words, clock, hard_limit };
+    let words = argv
+        .iter()
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
+    let launch = Launch {
+        globals,
+        env,
+        argv: words,
+        clock,
+        hard_limit,
+    };
     let notification = notification(&command).map(|request| (request, launch.clone()));
     let unreachable = unreachable(&command);
     let result = match (launch.globals.connection.fleet.clone(), command) {
@@ -139,9 +173,13 @@ fn execute(
         (None, command) => run_on_database(command, launch, console, argv, short_ids),
     };
     // Print the result before posting it, which may take a while.
-    let status =
-        result.as_ref().map_or_else(|error| fail(console, error, unreachable, argv), |ended| ended.status);
-    notification.iter().for_each(|(request, launch)| notify::send(request, &result, launch, console));
+    let status = result.as_ref().map_or_else(
+        |error| fail(console, error, unreachable, argv),
+        |ended| ended.status,
+    );
+    notification
+        .iter()
+        .for_each(|(request, launch)| notify::send(request, &result, launch, console));
     Ok(status)
 }
 
@@ -149,11 +187,19 @@ fn execute(
 fn notification(command: &Command) -> Option<notify::Request> {
     let (webhook, source, job) = match command {
         Command::Check(check) => (&check.notify, "check", Some(check.job())),
-        Command::Runbook(runbook) => (&runbook.notify, "runbook", Some(runbook.file().display().to_string())),
+        Command::Runbook(runbook) => (
+            &runbook.notify,
+            "runbook",
+            Some(runbook.file().display().to_string()),
+        ),
         Command::Report(report) => (&report.notify, "report", None),
         _ => return None,
     };
-    Some(notify::Request { webhook: webhook.clone()?, source, job })
+    Some(notify::Request {
+        webhook: webhook.clone()?,
+        source,
+        job,
+    })
 }
 
 fn run_on_database(
@@ -170,7 +216,11 @@ fn run_on_database(
         _ => catalog::is_change(&named(argv)),
     };
     let run = async |context: &mut Context<'_>| {
-        let expanded = if short_ids.is_empty() { None } else { Some(short_ids.expand(context).await?) };
+        let expanded = if short_ids.is_empty() {
+            None
+        } else {
+            Some(short_ids.expand(context).await?)
+        };
         if is_change {
             requester::choose_route(context, expanded.as_deref().unwrap_or(argv)).await?;
         }
@@ -191,9 +241,18 @@ fn run_on_database(
 }
 
 /// Parses a command line and runs it on the database.
-async fn run_line(argv: &[impl Into<OsString> + Clone], context: &mut Context<'_>) -> Result<Conclusion> {
-    let cli = Cli::try_parse_from(argv.to_vec()).map_err(|error| help::explain(&Cli::whole(), &error))?;
-    Box::pin(cli.command.unwrap_or(Command::Overview(Overview::default())).run(context)).await
+async fn run_line(
+    argv: &[impl Into<OsString> + Clone],
+    context: &mut Context<'_>,
+) -> Result<Conclusion> {
+    let cli =
+        Cli::try_parse_from(argv.to_vec()).map_err(|error| help::explain(&Cli::whole(), &error))?;
+    Box::pin(
+        cli.command
+            .unwrap_or(Command::Overview(Overview::default()))
+            .run(context),
+    )
+    .await
 }
 
 /// Adds first-run hints if no database was specified and the default one is unavailable.
@@ -233,14 +292,21 @@ fn init_logging(verbose: u8) {
 
 /// Handles help, version and usage errors. For `check`, a usage error becomes the plugin's result.
 fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) -> ExitStatus {
-    let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
+    let is_help = matches!(
+        error.kind(),
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion
+    );
     if error.kind() == ErrorKind::DisplayVersion {
         return show(&error, is_help, streams);
     }
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // Rendering the pages takes a few milliseconds, so do it only when one is shown.
-        let mut program = help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
-        let shown = program.try_get_matches_from_mut(argv).err().unwrap_or(error);
+        let mut program =
+            help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
+        let shown = program
+            .try_get_matches_from_mut(argv)
+            .err()
+            .unwrap_or(error);
         // The process is about to end, and freeing the whole command tree would take a quarter of its time.
         std::mem::forget(program);
         return show(&shown, is_help, streams);
@@ -270,10 +336,17 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
 
 /// Detects an error caused by a multi-word reason without quotes.
 fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
-    let argv: Vec<String> = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+    let argv: Vec<String> = argv
+        .iter()
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
     unquoted::reason(&argv, |word| {
-        let named = [ContextKind::InvalidArg, ContextKind::InvalidValue].map(|kind| error.get(kind));
-        named.into_iter().flatten().any(|value| matches!(value, ContextValue::String(text) if text == word))
+        let named =
+            [ContextKind::InvalidArg, ContextKind::InvalidValue].map(|kind| error.get(kind));
+        named
+            .into_iter()
+            .flatten()
+            .any(|value| matches!(value, ContextValue::String(text) if text == word))
     })
 }
 
@@ -284,7 +357,11 @@ fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
         false => (&mut streams.stderr, streams.stderr_is_terminal),
     };
     let text = page.render();
-    let text = named_page(&if terminal { text.ansi().to_string() } else { text.to_string() });
+    let text = named_page(&if terminal {
+        text.ansi().to_string()
+    } else {
+        text.to_string()
+    });
     match writeln!(out, "{}", text.trim_end()).and_then(|()| out.flush()) {
         Ok(()) if asked => ExitStatus::Ok,
         Err(error) if asked && error.kind() == std::io::ErrorKind::BrokenPipe => ExitStatus::Ok,
@@ -323,13 +400,20 @@ mod tests {
 
     #[test]
     fn a_command_whose_exit_code_says_something_does_not_only_show() {
-        let shows = |line: &str| only_shows(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
-        for line in ["whizbang", "whizbang --wide dlq list --limit 5", "whizbang watch -o ndjson"] {
+        let shows =
+            |line: &str| only_shows(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
+        for line in [
+            "whizbang",
+            "whizbang --wide dlq list --limit 5",
+            "whizbang watch -o ndjson",
+        ] {
             assert!(shows(line), "{line}");
         }
-        for line in
-            ["whizbang replay --all --yes", "whizbang -q audit verify", "whizbang runbook nightly.toml"]
-        {
+        for line in [
+            "whizbang replay --all --yes",
+            "whizbang -q audit verify",
+            "whizbang runbook nightly.toml",
+        ] {
             assert!(!shows(line), "{line}");
         }
     }

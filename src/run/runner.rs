@@ -45,10 +45,14 @@ const GRACE: Duration = Duration::from_secs(20);
 type Threads = BTreeMap<Uuid, JoinHandle<String>>;
 
 pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Result<Conclusion> {
-    let launch = Launch { env: launch.env.with_terminal(false), ..launch };
+    let launch = Launch {
+        env: launch.env.with_terminal(false),
+        ..launch
+    };
     let (id, mut threads) = (Uuid::now_v7(), Threads::new());
-    let result =
-        launch.clone().run(console, async |context| serve(id, flags, &launch, context, &mut threads).await);
+    let result = launch.clone().run(console, async |context| {
+        serve(id, flags, &launch, context, &mut threads).await
+    });
     // The threads have received the signal too. Another runner continues what they leave unfinished.
     let begun = Instant::now();
     while !threads.is_empty() && begun.elapsed() < GRACE {
@@ -59,8 +63,14 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
         Err(error) if error.status() != ExitStatus::Interrupted => return Err(error),
         Err(_) if !flags.once => {
             // If this fails, the heartbeat expires a few seconds later.
-            let launch = Launch { clock: Clock::of(&launch.env)?, hard_limit: Some(RECONNECT), ..launch };
-            let _ = launch.run(console, async |context| context.store.retire_runner(id).await);
+            let launch = Launch {
+                clock: Clock::of(&launch.env)?,
+                hard_limit: Some(RECONNECT),
+                ..launch
+            };
+            let _ = launch.run(console, async |context| {
+                context.store.retire_runner(id).await
+            });
         }
         _ => {}
     }
@@ -74,23 +84,37 @@ async fn serve(
     context: &mut Context<'_>,
     threads: &mut Threads,
 ) -> Result<()> {
-    context.settings.sagas.known("which sagas and repairs the runner supports")?;
-    let found = context.store.read(async |tx| Ok(tx.capabilities().clone())).await?;
+    context
+        .settings
+        .sagas
+        .known("which sagas and repairs the runner supports")?;
+    let found = context
+        .store
+        .read(async |tx| Ok(tx.capabilities().clone()))
+        .await?;
     let runner = Runner {
         id,
         service: found.service,
         host: context.actor()?.host,
         environment: context.settings.environment_name(),
-        lifetime: if flags.once { flags.interval.saturating_add(LIFETIME) } else { LIFETIME },
+        lifetime: if flags.once {
+            flags.interval.saturating_add(LIFETIME)
+        } else {
+            LIFETIME
+        },
     };
-    context.store.poll_requests(&runner, Vec::new(), 0).await.map_err(|error| match error.status() {
-        ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
-            "use a role with the grants from {}",
-            command!("migrate grants --role NAME --runner")
-        )),
-        ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
-        _ => error,
-    })?;
+    context
+        .store
+        .poll_requests(&runner, Vec::new(), 0)
+        .await
+        .map_err(|error| match error.status() {
+            ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
+                "use a role with the grants from {}",
+                command!("migrate grants --role NAME --runner")
+            )),
+            ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
+            _ => error,
+        })?;
     if !flags.once {
         let environment = runner.environment.as_deref().unwrap_or("none");
         context.console.note(&format!(
@@ -121,7 +145,9 @@ async fn serve(
             Err(error) if flags.once && threads.is_empty() => return Err(error),
             Err(error) => {
                 if !std::mem::replace(&mut is_failing, true) {
-                    context.console.warn(&format!("{}; retrying", error.with_causes()));
+                    context
+                        .console
+                        .warn(&format!("{}; retrying", error.with_causes()));
                 }
                 // After a failover, the primary is another of the configured servers.
                 context.store.forget_connection();
@@ -130,7 +156,11 @@ async fn serve(
             }
         }
         if tidied.is_none_or(|at| at.elapsed() > HOUSEKEEPING)
-            && context.store.forget_old_requests(&runner.service).await.is_ok()
+            && context
+                .store
+                .forget_old_requests(&runner.service)
+                .await
+                .is_ok()
         {
             tidied = Some(Instant::now());
         }
@@ -143,7 +173,10 @@ async fn serve(
 
 fn log_finished(threads: &mut Threads, console: &mut Console) {
     for (id, thread) in threads.extract_if(.., |_, thread| thread.is_finished()) {
-        console.note(&format!("request {id} {}", thread.join().unwrap_or_else(|_| "panicked".to_owned())));
+        console.note(&format!(
+            "request {id} {}",
+            thread.join().unwrap_or_else(|_| "panicked".to_owned())
+        ));
     }
 }
 
@@ -155,13 +188,21 @@ fn start(
     context: &mut Context<'_>,
     threads: &mut Threads,
 ) {
-    let (id, runner_id, layout) = (request.request_id, runner.id, context.console.layout().clone());
+    let (id, runner_id, layout) = (
+        request.request_id,
+        runner.id,
+        context.console.layout().clone(),
+    );
     let mut launch = launch.clone();
     launch.globals.connection.schemas = vec![runner.service.clone()];
-    match thread::Builder::new().stack_size(STACK).spawn(move || handle(&request, runner_id, launch, layout))
+    match thread::Builder::new()
+        .stack_size(STACK)
+        .spawn(move || handle(&request, runner_id, launch, layout))
     {
         Ok(thread) => drop(threads.insert(id, thread)),
-        Err(error) => context.console.warn(&format!("could not start request {id}: {error}")),
+        Err(error) => context
+            .console
+            .warn(&format!("could not start request {id}: {error}")),
     }
 }
 
@@ -183,8 +224,11 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
     shown.connection.clone().adopt();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
     let result = launch.run(&mut console, async |context| {
-        let (id, confirmed, is_takeover) =
-            (request.request_id, submission.confirmed.clone(), request.attempts > 1);
+        let (id, confirmed, is_takeover) = (
+            request.request_id,
+            submission.confirmed.clone(),
+            request.attempts > 1,
+        );
         context.route = Route::OnRunner(Box::new(Requested {
             id,
             confirmed,
@@ -198,9 +242,17 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
         let summary = format!(
             "exit code {}{}",
             reply.exit_code,
-            reply.error.as_ref().map(|error| format!(": {error}")).unwrap_or_default()
+            reply
+                .error
+                .as_ref()
+                .map(|error| format!(": {error}"))
+                .unwrap_or_default()
         );
-        context.store.finish_request(id, runner, reply).await.map(|()| summary)
+        context
+            .store
+            .finish_request(id, runner, reply)
+            .await
+            .map(|()| summary)
     });
     let summary = result.unwrap_or_else(|error| format!("not finished: {}", error.with_causes()));
     format!("of role {}: {summary}", request.database_role)
@@ -216,7 +268,10 @@ async fn execute(
     // Relative times count from now, not from the runner's start.
     context.adopt_server_clock();
     let mut command = validate(&submission.words, context)?;
-    let actor = submission.actor.clone().unwrap_or_else(|| request.database_role.clone());
+    let actor = submission
+        .actor
+        .clone()
+        .unwrap_or_else(|| request.database_role.clone());
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
     context.argv = redact_argv(&argv(&command), &context.settings.redactor());
     if catalog::effect(&command.path) == Effect::Continues {
@@ -237,29 +292,48 @@ async fn execute(
         if !operation.is_open() || operation.plan_digest.is_none() || needs_apply {
             return report_earlier_attempt(context, id, &operation, is_plan_only).await;
         }
-        command
-            .options
-            .retain(|option| RESUMED_FLAGS.iter().any(|flag| option.split('=').next() == Some(flag)));
+        command.options.retain(|option| {
+            RESUMED_FLAGS
+                .iter()
+                .any(|flag| option.split('=').next() == Some(flag))
+        });
         (command.path, command.positionals) = ("operation resume".to_owned(), vec![id.to_string()]);
     }
-    command.options.extend((!is_plan_only).then(|| "--yes".to_owned()));
+    command
+        .options
+        .extend((!is_plan_only).then(|| "--yes".to_owned()));
     run_line(&argv(&command), context).await
 }
 
 /// The flags that `operation resume` needs again. It finds the others in the plan.
-const RESUMED_FLAGS: [&str; 5] = ["--reason", "--ticket", "--chunk", "--no-canary", "--allow-unknown-schema"];
+const RESUMED_FLAGS: [&str; 5] = [
+    "--reason",
+    "--ticket",
+    "--chunk",
+    "--no-canary",
+    "--allow-unknown-schema",
+];
 
 fn argv(command: &CommandParts) -> Vec<String> {
-    [program().to_owned()].into_iter().chain(command.words()).collect()
+    [program().to_owned()]
+        .into_iter()
+        .chain(command.words())
+        .collect()
 }
 
 fn forbidden(why: &str) -> Error {
-    Error::new(ExitStatus::Forbidden, format!("the request was refused because {why}"))
+    Error::new(
+        ExitStatus::Forbidden,
+        format!("the request was refused because {why}"),
+    )
 }
 
 /// Accepts only what a requester's whizbang would send: a command that can be requested, without global flags or files.
 fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
-    let line: Vec<String> = [program().to_owned()].into_iter().chain(words.iter().cloned()).collect();
+    let line: Vec<String> = [program().to_owned()]
+        .into_iter()
+        .chain(words.iter().cloned())
+        .collect();
     let parsed = parts(&line, context.now())
         .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
     let command = requested(parsed)?;
@@ -269,10 +343,18 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
         words
     };
     if sorted(command.words()) != sorted(words.to_vec()) {
-        return Err(forbidden("it has global flags, or options that are not written as `--name=value`"));
+        return Err(forbidden(
+            "it has global flags, or options that are not written as `--name=value`",
+        ));
     }
     let notes = usize::from(command.path == "dlq note");
-    if command.positionals.iter().rev().skip(notes).any(|word| word.starts_with('@')) {
+    if command
+        .positionals
+        .iter()
+        .rev()
+        .skip(notes)
+        .any(|word| word.starts_with('@'))
+    {
         return Err(forbidden("it names a file"));
     }
     Ok(command)
@@ -284,27 +366,40 @@ async fn own_operation(
     command: &CommandParts,
     context: &mut Context<'_>,
 ) -> Result<(Uuid, Operation)> {
-    let id = command.positionals.first().and_then(|id| parse_uuid(id).ok()).unwrap_or_default();
+    let id = command
+        .positionals
+        .first()
+        .and_then(|id| parse_uuid(id).ok())
+        .unwrap_or_default();
     // Cancelling and the audit log rely on the id that the database read from the request.
     if id != request.operation_id {
-        return Err(forbidden("it doesn't end with the operation's id in lowercase, with dashes"));
+        return Err(forbidden(
+            "it doesn't end with the operation's id in lowercase, with dashes",
+        ));
     }
     match operation(context, id).await? {
         Some(found)
-            if found.database_role == request.database_role && found.selection.get("runner").is_some() =>
+            if found.database_role == request.database_role
+                && found.selection.get("runner").is_some() =>
         {
             Ok((id, found))
         }
         _ => Err(Error::new(
             ExitStatus::Forbidden,
-            format!("role {} did not request operation {id}", request.database_role),
+            format!(
+                "role {} did not request operation {id}",
+                request.database_role
+            ),
         )
         .hint("ask whoever started it, or use a role with direct access")),
     }
 }
 
 async fn operation(context: &mut Context<'_>, id: Uuid) -> Result<Option<Operation>> {
-    context.store.read(async |tx| bulk::operation(tx, id).await).await
+    context
+        .store
+        .read(async |tx| bulk::operation(tx, id).await)
+        .await
 }
 
 fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
@@ -313,7 +408,11 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
         Route::Direct | Route::ToRunner(_) => Transcript::default(),
     };
     let mut reply = match result {
-        Ok(ended) => Reply { exit_code: ended.status as u8, made: ended.made, ..Reply::default() },
+        Ok(ended) => Reply {
+            exit_code: ended.status as u8,
+            made: ended.made,
+            ..Reply::default()
+        },
         Err(error) => Reply {
             exit_code: error.status() as u8,
             error: Some(error.with_causes()),
@@ -321,12 +420,21 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
             ..Reply::default()
         },
     };
-    match transcript.report.map(|report| report.render(context.console.layout())).transpose() {
+    match transcript
+        .report
+        .map(|report| report.render(context.console.layout()))
+        .transpose()
+    {
         Ok(report) => reply.output = transcript.text + &report.unwrap_or_default(),
         Err(error) => reply.warnings.push(error.with_causes()),
     }
     for (remark, text) in transcript.remarks {
-        if remark == Remark::Warning { &mut reply.warnings } else { &mut reply.notes }.push(text);
+        if remark == Remark::Warning {
+            &mut reply.warnings
+        } else {
+            &mut reply.notes
+        }
+        .push(text);
     }
     reply
 }

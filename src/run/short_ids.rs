@@ -37,13 +37,20 @@ impl ShortIds {
     /// Finds the abbreviations, unless the command would change something without showing the whole ids first.
     pub fn among(argv: &[OsString], on_terminal: bool) -> Self {
         // Building the whole command tree takes a few milliseconds, so check the words first.
-        if !argv.iter().any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some()) {
+        if !argv
+            .iter()
+            .any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some())
+        {
             return Self::default();
         }
         let mut program = with_ids_as_text(Cli::whole());
-        let Ok(matches) = program.try_get_matches_from_mut(argv) else { return Self::default() };
+        let Ok(matches) = program.try_get_matches_from_mut(argv) else {
+            return Self::default();
+        };
         let (path, given) = innermost_command(&matches);
-        let command = path.split(' ').try_fold(&program, |above, name| above.find_subcommand(name));
+        let command = path
+            .split(' ')
+            .try_fold(&program, |above, name| above.find_subcommand(name));
         let (Some(command), Ok(globals)) = (command, Globals::from_arg_matches(&matches)) else {
             return Self::default();
         };
@@ -55,11 +62,20 @@ impl ShortIds {
         if !is_safe || globals.connection.fleet.is_some() {
             return Self::default();
         }
-        let arguments = command.get_arguments().filter(|argument| takes_ids(argument));
-        let words =
-            arguments.filter_map(|argument| given.get_many::<String>(argument.get_id().as_str())).flatten();
-        let words = words.filter_map(|word| Some((word.clone(), ShortId::parse(word)?))).collect();
-        Self { path, words, argv: argv.to_vec() }
+        let arguments = command
+            .get_arguments()
+            .filter(|argument| takes_ids(argument));
+        let words = arguments
+            .filter_map(|argument| given.get_many::<String>(argument.get_id().as_str()))
+            .flatten();
+        let words = words
+            .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
+            .collect();
+        Self {
+            path,
+            words,
+            argv: argv.to_vec(),
+        }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -68,7 +84,14 @@ impl ShortIds {
 
     /// A command line that parses, so that all other mistakes are reported before connecting.
     pub fn with_placeholders(&self, argv: &[OsString]) -> Vec<OsString> {
-        replaced(argv, &self.words.keys().map(|word| (word.as_str(), Uuid::nil())).collect())
+        replaced(
+            argv,
+            &self
+                .words
+                .keys()
+                .map(|word| (word.as_str(), Uuid::nil()))
+                .collect(),
+        )
     }
 
     /// The command line with whole ids. A word that matches nothing stays, and the command reports it.
@@ -112,16 +135,27 @@ async fn search(
     let mut found = Vec::new();
     for &space in spaces {
         let search = async |tx: &mut ReadTx<'_>| {
-            let left = deadline.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));
-            short_ids::candidates(tx, space, short, left).await?.ok_or_else(|| {
-                Error::new(ExitStatus::Timeout, format!("the search for '{word}' timed out"))
+            let left = deadline
+                .saturating_duration_since(Instant::now())
+                .max(Duration::from_millis(1));
+            short_ids::candidates(tx, space, short, left)
+                .await?
+                .ok_or_else(|| {
+                    Error::new(
+                        ExitStatus::Timeout,
+                        format!("the search for '{word}' timed out"),
+                    )
                     .hint("use the whole id")
-            })
+                })
         };
         match space {
-            IdSpace::Messages => found.extend(context.store.read_each(search).await?.into_iter().flatten()),
+            IdSpace::Messages => {
+                found.extend(context.store.read_each(search).await?.into_iter().flatten())
+            }
             // The audit log can be read without a service.
-            IdSpace::Operations | IdSpace::Findings => found.extend(context.store.read_bare(search).await?),
+            IdSpace::Operations | IdSpace::Findings => {
+                found.extend(context.store.read_bare(search).await?)
+            }
         }
     }
     Ok(found)
@@ -130,24 +164,44 @@ async fn search(
 /// Saga ids are free text, so a word that is itself the id of a saga is left alone.
 async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result<Vec<Candidate>> {
     let definitions = SagaFlags::default().definitions(context, None).await?;
-    if !sources::find(context, &definitions, &word.into()).await?.0.is_empty() {
+    if !sources::find(context, &definitions, &word.into())
+        .await?
+        .0
+        .is_empty()
+    {
         return Ok(Vec::new());
     }
     let mut found = Vec::new();
     let search = sources::each(context, &definitions, |definition, saga, _| {
-        let id = parse_uuid(&saga.saga_id).ok().filter(|id| short.matches(*id));
-        found.extend(id.map(|id| Candidate { id, kind: format!("saga: {}", definition.name) }));
+        let id = parse_uuid(&saga.saga_id)
+            .ok()
+            .filter(|id| short.matches(*id));
+        found.extend(id.map(|id| Candidate {
+            id,
+            kind: format!("saga: {}", definition.name),
+        }));
     });
     // A query that failed may hide another match.
-    Ok(if search.await? == ExitStatus::Ok { found } else { Vec::new() })
+    Ok(if search.await? == ExitStatus::Ok {
+        found
+    } else {
+        Vec::new()
+    })
 }
 
 fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
-    let count =
-        if candidates.len() < MAX_CANDIDATES { candidates.len().to_string() } else { "many".to_owned() };
-    let error = Error::usage(format!("'{word}' matches {count} ids; the last digits of an id vary the most"));
+    let count = if candidates.len() < MAX_CANDIDATES {
+        candidates.len().to_string()
+    } else {
+        "many".to_owned()
+    };
+    let error = Error::usage(format!(
+        "'{word}' matches {count} ids; the last digits of an id vary the most"
+    ));
     let listed = candidates.iter().take(MAX_CANDIDATES);
-    listed.fold(error, |error, Candidate { id, kind }| error.hint(format!("{id} ({kind})")))
+    listed.fold(error, |error, Candidate { id, kind }| {
+        error.hint(format!("{id} ({kind})"))
+    })
 }
 
 fn is_set(matches: &ArgMatches, flag: &str) -> bool {
@@ -171,7 +225,9 @@ fn with_ids_as_text(command: clap::Command) -> clap::Command {
 
 /// The value in `--flag=value`, or else the word itself.
 fn value_of(word: &str) -> &str {
-    word.strip_prefix("--").and_then(|flag| flag.split_once('=')).map_or(word, |(_, value)| value)
+    word.strip_prefix("--")
+        .and_then(|flag| flag.split_once('='))
+        .map_or(word, |(_, value)| value)
 }
 
 fn replaced(argv: &[OsString], whole: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
@@ -179,5 +235,11 @@ fn replaced(argv: &[OsString], whole: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
         let value = value_of(word);
         Some(format!("{}{}", word.strip_suffix(value)?, whole.get(value)?).into())
     };
-    argv.iter().map(|word| word.to_str().and_then(replace).unwrap_or_else(|| word.clone())).collect()
+    argv.iter()
+        .map(|word| {
+            word.to_str()
+                .and_then(replace)
+                .unwrap_or_else(|| word.clone())
+        })
+        .collect()
 }

@@ -34,11 +34,21 @@ pub struct Questions {
 
 impl Questions {
     pub fn at(rate: u32) -> Self {
-        Self { pause: Duration::from_secs(1) / rate.max(1), last: None, asked: 0, unknown: 0 }
+        Self {
+            pause: Duration::from_secs(1) / rate.max(1),
+            last: None,
+            asked: 0,
+            unknown: 0,
+        }
     }
 
     /// Asks one participant about one saga, as soon as the rate limit allows.
-    pub async fn ask(&mut self, context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
+    pub async fn ask(
+        &mut self,
+        context: &mut Context<'_>,
+        probe: &Probe,
+        saga_id: &str,
+    ) -> Result<Reply> {
         if let Some(last) = self.last {
             tokio::time::sleep(self.pause.saturating_sub(last.elapsed())).await;
         }
@@ -59,7 +69,10 @@ impl Questions {
         let mut replies = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let answer = self.ask(context, probe, saga_id).await?.answer;
-            replies.push(ParticipantAnswer { probe: probe.name.clone(), answer });
+            replies.push(ParticipantAnswer {
+                probe: probe.name.clone(),
+                answer,
+            });
         }
         Ok(replies)
     }
@@ -70,7 +83,10 @@ async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<
     let (answer, details) = match &probe.call.what {
         Callee::Sql(sql) => {
             let limit = probe.call.timeout;
-            match context.store.read(async |tx| sagas::ask(tx, &probe.name, sql, saga_id, limit).await).await
+            match context
+                .store
+                .read(async |tx| sagas::ask(tx, &probe.name, sql, saga_id, limit).await)
+                .await
             {
                 Ok(answer) => answer,
                 Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
@@ -82,10 +98,18 @@ async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<
             Err(wrong) => (Answer::Unknown(wrong.to_string()), None),
         },
     };
-    Ok(Reply { answer, details, took: begun.elapsed() })
+    Ok(Reply {
+        answer,
+        details,
+        took: begun.elapsed(),
+    })
 }
 
-async fn of_command(command: &[String], limit: Duration, context: &Context<'_>) -> (Answer, Option<Value>) {
+async fn of_command(
+    command: &[String],
+    limit: Duration,
+    context: &Context<'_>,
+) -> (Answer, Option<Value>) {
     let ended = process::run(command, limit, &context.env).await;
     match (ended.why(), ended.output) {
         (None, Ok(output)) => Answer::of_json(&output),

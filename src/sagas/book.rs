@@ -5,7 +5,9 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::context::Context;
-use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, Verdict, Violation, merged};
+use crate::domain::invariant::{
+    Invariant, Query, RepairPolicy, Severity, Verdict, Violation, merged,
+};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::State;
 use crate::error::{ExitStatus, Result};
@@ -31,15 +33,23 @@ pub async fn keep(
         saga: Some(definition.name.clone()),
         timeout: None::<Duration>,
     };
-    let Some(at) = context.store.server_now() else { return Ok(violations) };
+    let Some(at) = context.store.server_now() else {
+        return Ok(violations);
+    };
     let violations = match merged(violations.clone()) {
         Ok(merged) => merged,
         Err(why) => {
-            context.console.warn(&format!("findings were not recorded: {why}"));
+            context
+                .console
+                .warn(&format!("findings were not recorded: {why}"));
             return Ok(violations);
         }
     };
-    let verdict = if violations.is_empty() { Verdict::Holds } else { Verdict::Violated };
+    let verdict = if violations.is_empty() {
+        Verdict::Holds
+    } else {
+        Verdict::Violated
+    };
     let checked = InvariantCheck {
         invariant: &invariant,
         verdict,
@@ -51,7 +61,10 @@ pub async fn keep(
     match context.store.record_check(service, &checked).await {
         Ok(recorded) => Ok(unsettled(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
-            context.console.warn(&format!("findings were not recorded: {}", error.with_causes()));
+            context.console.warn(&format!(
+                "findings were not recorded: {}",
+                error.with_causes()
+            ));
             Ok(violations)
         }
         Err(error) => Err(error),
@@ -64,8 +77,13 @@ pub async fn failed_compensations(
     definition: &Definition,
     service: &str,
 ) -> Result<()> {
-    let open = context.store.read(async |tx| repairs::of_sagas(tx, &definition.name, None).await).await?;
-    let failed = open.into_iter().filter(|repair| repair.state == State::CompensationFailed);
+    let open = context
+        .store
+        .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
+        .await?;
+    let failed = open
+        .into_iter()
+        .filter(|repair| repair.state == State::CompensationFailed);
     let violations = failed.map(|failed| Violation {
         key: failed.saga_id.clone(),
         saga_id: Some(failed.saga_id),
@@ -73,7 +91,14 @@ pub async fn failed_compensations(
             "for": failed.invariant, "undone": failed.undone, "remains": failed.remains, "why": failed.why,
         }),
     });
-    keep(context, definition, service, "compensation-failed", RepairPolicy::Human, violations.collect())
-        .await
-        .map(drop)
+    keep(
+        context,
+        definition,
+        service,
+        "compensation-failed",
+        RepairPolicy::Human,
+        violations.collect(),
+    )
+    .await
+    .map(drop)
 }

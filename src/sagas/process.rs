@@ -49,14 +49,22 @@ pub async fn run(command: &[String], limit: Duration, env: &Env) -> CommandResul
 
 impl CommandResult {
     fn failure(termination: Termination, why: impl Into<String>) -> Self {
-        Self { termination, output: Err(why.into()), complaint: String::new() }
+        Self {
+            termination,
+            output: Err(why.into()),
+            complaint: String::new(),
+        }
     }
 
     /// Describes the failure, including the first line of standard error.
     pub fn why(&self) -> Option<String> {
         let why = self.output.as_ref().err()?;
         let complaint = escape_terminal(first_line(&self.complaint));
-        Some(if complaint.is_empty() { why.clone() } else { format!("{why}: {complaint}") })
+        Some(if complaint.is_empty() {
+            why.clone()
+        } else {
+            format!("{why}: {complaint}")
+        })
     }
 }
 
@@ -66,7 +74,10 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
     };
     let mut process = Command::new(program);
     process.args(arguments).env_clear().envs(env.variables());
-    process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    process
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped());
     // A separate process group lets us kill its children too.
     process.process_group(0).kill_on_drop(true);
     let mut child = match process.spawn() {
@@ -96,7 +107,9 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
         Err(error) => Err(format!("could not wait for it: {error}")),
         Ok(status) if !status.success() => Err(format!("it failed ({status})")),
         Ok(_) if output.more => Err(format!("it printed more than {LONGEST_OUTPUT} bytes")),
-        Ok(_) => String::from_utf8(output.bytes).map_err(|_| "its output is not valid UTF-8".to_owned()),
+        Ok(_) => {
+            String::from_utf8(output.bytes).map_err(|_| "its output is not valid UTF-8".to_owned())
+        }
     };
     CommandResult {
         termination,
@@ -116,8 +129,13 @@ async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> Capt
     let mut beginning = CapturedOutput::default();
     if let Some(mut pipe) = pipe {
         // After a read error, partial output is better than none.
-        let _ = (&mut pipe).take(most).read_to_end(&mut beginning.bytes).await;
-        beginning.more = tokio::io::copy(&mut pipe, &mut tokio::io::sink()).await.is_ok_and(|rest| rest > 0);
+        let _ = (&mut pipe)
+            .take(most)
+            .read_to_end(&mut beginning.bytes)
+            .await;
+        beginning.more = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
+            .await
+            .is_ok_and(|rest| rest > 0);
     }
     beginning
 }
@@ -129,8 +147,10 @@ impl Drop for ProcessGroup {
     fn drop(&mut self) {
         if let Some(id) = self.0.and_then(|id| i32::try_from(id).ok()) {
             // The error is ignored, because the processes may have ended already.
-            let _ =
-                nix::sys::signal::killpg(nix::unistd::Pid::from_raw(id), nix::sys::signal::Signal::SIGKILL);
+            let _ = nix::sys::signal::killpg(
+                nix::unistd::Pid::from_raw(id),
+                nix::sys::signal::Signal::SIGKILL,
+            );
         }
     }
 }
@@ -142,9 +162,14 @@ mod tests {
     use super::*;
 
     fn ended(script: &str, limit: Duration) -> CommandResult {
-        let env = Env::empty().with("PATH", std::env::var_os("PATH").unwrap()).with("WHO", "ann");
+        let env = Env::empty()
+            .with("PATH", std::env::var_os("PATH").unwrap())
+            .with("WHO", "ann");
         let command = ["sh", "-c", script].map(str::to_owned);
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap();
         runtime.block_on(run(&command, limit, &env))
     }
 
@@ -152,7 +177,10 @@ mod tests {
 
     #[test]
     fn only_a_successful_command_has_output() {
-        assert_eq!(ended("cat; printf %s \"$WHO\"", LONG).output.as_deref(), Ok("ann"));
+        assert_eq!(
+            ended("cat; printf %s \"$WHO\"", LONG).output.as_deref(),
+            Ok("ann")
+        );
         let failed = ended("echo no >&2; echo '{}'; exit 3", LONG);
         assert_eq!(failed.output.unwrap_err(), "it failed (exit status: 3)");
         assert_eq!(failed.complaint, "no");
@@ -173,7 +201,11 @@ mod tests {
         let script = format!("(sleep 2; touch '{}') & sleep 60", mark.display());
         let late = ended(&script, Duration::from_millis(300));
         assert!(late.output.unwrap_err().contains("timed out after 300ms"));
-        assert!(ended("sleep 60 & echo x", Duration::from_millis(300)).output.is_err());
+        assert!(
+            ended("sleep 60 & echo x", Duration::from_millis(300))
+                .output
+                .is_err()
+        );
         assert!(begun.elapsed() < Duration::from_secs(10));
         std::thread::sleep(Duration::from_millis(2_500));
         assert!(!mark.exists(), "what it started went on");
@@ -181,10 +213,18 @@ mod tests {
 
     #[test]
     fn a_missing_program_is_reported() {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .unwrap();
         let command = ["/nonexistent/probe".to_owned()];
         let ended = runtime.block_on(run(&command, LONG, &Env::empty()));
         assert_eq!(ended.termination, Termination::NotStarted);
-        assert!(ended.output.unwrap_err().starts_with("could not start '/nonexistent/probe'"));
+        assert!(
+            ended
+                .output
+                .unwrap_err()
+                .starts_with("could not start '/nonexistent/probe'")
+        );
     }
 }

@@ -7,7 +7,8 @@ use crate::error::{Error, Result};
 
 pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     let given = lookup.value("channel_binding");
-    let Some(given) = given.filter(|given| !["disable", "prefer"].contains(&given.value.as_str())) else {
+    let Some(given) = given.filter(|given| !["disable", "prefer"].contains(&given.value.as_str()))
+    else {
         return Ok(());
     };
     let mut error = Error::config(format!(
@@ -19,7 +20,11 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
         error = error.hint("run `unset PGCHANNELBINDING`");
     }
     let has_roots = lookup.value("sslrootcert").is_some();
-    if has_roots && lookup.value("sslmode").is_some_and(|mode| mode.value == "verify-full") {
+    if has_roots
+        && lookup
+            .value("sslmode")
+            .is_some_and(|mode| mode.value == "verify-full")
+    {
         return Err(match in_variable {
             true => error,
             false => error.hint("remove it; sslmode=verify-full already verifies the server"),
@@ -29,13 +34,23 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
         true => &["sslmode=verify-full"][..],
         false => &["sslmode=verify-full", "sslrootcert=system"],
     };
-    let Some(string) = lookup.string_with("channel_binding").or_else(|| lookup.string_with("sslmode")) else {
-        let variables =
-            better.join(" ").replace("sslmode", "PGSSLMODE").replace("sslrootcert", "PGSSLROOTCERT");
-        return Err(error.hint(format!("run `export {variables}` to verify the server instead")));
+    let Some(string) = lookup
+        .string_with("channel_binding")
+        .or_else(|| lookup.string_with("sslmode"))
+    else {
+        let variables = better
+            .join(" ")
+            .replace("sslmode", "PGSSLMODE")
+            .replace("sslrootcert", "PGSSLROOTCERT");
+        return Err(error.hint(format!(
+            "run `export {variables}` to verify the server instead"
+        )));
     };
     let old = |name: &&str| Some(format!("`{name}={}`", string.get(name)?));
-    let old: Vec<String> = ["sslmode", "channel_binding"].iter().filter_map(old).collect();
+    let old: Vec<String> = ["sslmode", "channel_binding"]
+        .iter()
+        .filter_map(old)
+        .collect();
     Err(error.hint(format!(
         "use `{}` in place of {} to verify the server instead",
         string.written(better),

@@ -37,11 +37,19 @@ pub struct Finding {
 
 impl Finding {
     fn new(severity: Severity, message: impl Into<String>) -> Self {
-        Self { severity, message: message.into(), remedies: Vec::new() }
+        Self {
+            severity,
+            message: message.into(),
+            remedies: Vec::new(),
+        }
     }
 
     fn from_error(error: &Error) -> Self {
-        Self { severity: Severity::Error, message: error.with_causes(), remedies: error.hints().to_vec() }
+        Self {
+            severity: Severity::Error,
+            message: error.with_causes(),
+            remedies: error.hints().to_vec(),
+        }
     }
 }
 
@@ -57,10 +65,17 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     findings.extend(of_file.into_all().iter().map(Finding::from_error));
     let mut problems = Problems::default();
     let settings = gather(flags, env, &mut problems);
-    let of_selection = problems.into_all().iter().map(Finding::from_error).collect::<Vec<_>>();
+    let of_selection = problems
+        .into_all()
+        .iter()
+        .map(Finding::from_error)
+        .collect::<Vec<_>>();
     for finding in of_selection {
         // The active profile was already checked with the others.
-        if !findings.iter().any(|found| found.message == finding.message) {
+        if !findings
+            .iter()
+            .any(|found| found.message == finding.message)
+        {
             findings.push(finding);
         }
     }
@@ -69,19 +84,35 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
             Severity::Warning,
             "the password in --database-url is visible to other users of this machine",
         );
-        finding.remedies.push("use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass".to_owned());
+        finding
+            .remedies
+            .push("use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass".to_owned());
         findings.push(finding);
     }
     if let Some(settings) = settings {
-        findings.extend(settings.target.notes.iter().map(|note| Finding::new(Severity::Warning, note)));
+        findings.extend(
+            settings
+                .target
+                .notes
+                .iter()
+                .map(|note| Finding::new(Severity::Warning, note)),
+        );
         findings.push(Finding::new(Severity::Fine, target(&settings)));
         findings.push(Finding::new(Severity::Fine, settings.target.origins()));
         let protection = format!("the connection is {}", settings.target.protection());
         findings.push(Finding::new(Severity::Fine, protection));
-        let rules: Vec<&str> = settings.judge.shown().rules.iter().map(|rule| rule.name.as_str()).collect();
+        let rules: Vec<&str> = settings
+            .judge
+            .shown()
+            .rules
+            .iter()
+            .map(|rule| rule.name.as_str())
+            .collect();
         if !rules.is_empty() {
-            let message =
-                format!("these rules classify errors before the built-in rules apply: {}", rules.join(", "));
+            let message = format!(
+                "these rules classify errors before the built-in rules apply: {}",
+                rules.join(", ")
+            );
             findings.push(Finding::new(Severity::Fine, message));
         }
     }
@@ -92,7 +123,10 @@ fn target(settings: &Settings) -> String {
     let target = &settings.target;
     match &settings.profile {
         Some(profile) => {
-            format!("commands connect to {target} (profile {}, from {})", profile.value, profile.origin)
+            format!(
+                "commands connect to {target} (profile {}, from {})",
+                profile.value, profile.origin
+            )
         }
         None => format!("commands connect to {target} (no profile)"),
     }
@@ -102,7 +136,10 @@ fn check_file(env: &Env) -> Option<Finding> {
     let path = config_path(env)?;
     let shown = env.display(&path);
     if !path.exists() {
-        return Some(Finding::new(Severity::Fine, format!("no configuration file at {shown}")));
+        return Some(Finding::new(
+            Severity::Fine,
+            format!("no configuration file at {shown}"),
+        ));
     }
     if is_exposed(&path) {
         let message = format!("{shown} contains a password and is readable by other users");
@@ -118,7 +155,9 @@ fn is_exposed(path: &Path) -> bool {
     let open = std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata));
     // Scan words rather than keys, because a file that does not parse still exposes its passwords.
     open && read_file(path, SETTINGS_BYTES).is_ok_and(|text| {
-        text.split(['"', '\'', '\n']).flat_map(|part| part.split(' ').chain([part])).any(holds_password)
+        text.split(['"', '\'', '\n'])
+            .flat_map(|part| part.split(' ').chain([part]))
+            .any(holds_password)
     })
 }
 
@@ -128,8 +167,14 @@ fn holds_password(url: &str) -> bool {
 
 /// Lists the invariants and reports references to unknown profiles.
 fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
-    let Some(shown) = &configuration.shown else { return Vec::new() };
-    let names: Vec<_> = configuration.invariants.iter().filter_map(|known| known.name.as_deref()).collect();
+    let Some(shown) = &configuration.shown else {
+        return Vec::new();
+    };
+    let names: Vec<_> = configuration
+        .invariants
+        .iter()
+        .filter_map(|known| known.name.as_deref())
+        .collect();
     let mut findings = Vec::new();
     if !names.is_empty() {
         findings.push(Finding::new(
@@ -154,16 +199,31 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
 /// Checks every profile. It runs no `url_command`; resolving the settings does that for the active profile.
 fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let Some(shown) = configuration.shown.clone() else { return findings };
+    let Some(shown) = configuration.shown.clone() else {
+        return findings;
+    };
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
-    let listed = if names.is_empty() { "no profile".to_owned() } else { names.join(", ") };
-    findings.push(Finding::new(Severity::Fine, format!("{shown} is readable and has {listed}")));
+    let listed = if names.is_empty() {
+        "no profile".to_owned()
+    } else {
+        names.join(", ")
+    };
+    findings.push(Finding::new(
+        Severity::Fine,
+        format!("{shown} is readable and has {listed}"),
+    ));
     if !configuration.sagas.is_empty() {
-        let sagas = configuration.sagas.iter().map(|(name, saga)| match &saga.profiles {
-            Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
-            None => name.clone(),
-        });
-        let message = format!("{shown} defines these sagas: {}", sagas.collect::<Vec<_>>().join(", "));
+        let sagas = configuration
+            .sagas
+            .iter()
+            .map(|(name, saga)| match &saga.profiles {
+                Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
+                None => name.clone(),
+            });
+        let message = format!(
+            "{shown} defines these sagas: {}",
+            sagas.collect::<Vec<_>>().join(", ")
+        );
         findings.push(Finding::new(Severity::Fine, message));
     }
     if let Some(name) = &configuration.default_profile
@@ -171,18 +231,29 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
         && !configuration.profiles.contains_key(&name.value)
         && (flags.profile.is_some() || flags.database_url.is_some())
     {
-        let message = format!("default_profile in {shown} refers to `{}`, which does not exist", name.value);
+        let message = format!(
+            "default_profile in {shown} refers to `{}`, which does not exist",
+            name.value
+        );
         findings.push(Finding::new(Severity::Error, message));
     }
     for (what, name) in configuration.classification.profiles() {
         if !is_demo(name) && !configuration.profiles.contains_key(name) {
-            let message = format!("{what} in {shown} refers to the profile `{name}`, which does not exist");
+            let message =
+                format!("{what} in {shown} refers to the profile `{name}`, which does not exist");
             findings.push(Finding::new(Severity::Warning, message));
         }
     }
     for (name, profile) in &configuration.profiles {
-        let origin = Origin::Profile { name: name.clone(), file: shown.clone() };
-        for finding in profile_problems(profile, origin, env).into_all().iter().map(Finding::from_error) {
+        let origin = Origin::Profile {
+            name: name.clone(),
+            file: shown.clone(),
+        };
+        for finding in profile_problems(profile, origin, env)
+            .into_all()
+            .iter()
+            .map(Finding::from_error)
+        {
             // A bad variable affects every profile.
             if !findings.contains(&finding) {
                 findings.push(finding);
@@ -199,7 +270,10 @@ fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problem
         problems.keep(input::refuse_bad_name("schema", schema, &origin));
     }
     if let Some(timeout) = profile.statement_timeout {
-        problems.keep(input::refuse_beyond_server(&Sourced::new(timeout, origin.clone())));
+        problems.keep(input::refuse_beyond_server(&Sourced::new(
+            timeout,
+            origin.clone(),
+        )));
     }
     if let Some(url) = &profile.url
         && let Some(url) = problems.keep(ConnectionString::parse(url, &origin))

@@ -99,10 +99,26 @@ impl Classification {
             Some(names) => profile.is_some_and(|profile| names.iter().any(|name| name == profile)),
         };
         let default = Limits::default();
-        let JudgementFile { attempts, same_error, after_retries, by_type } = self.judgement;
+        let JudgementFile {
+            attempts,
+            same_error,
+            after_retries,
+            by_type,
+        } = self.judgement;
         let other = |one: ByTypeFile| {
-            let ByTypeFile { message_type, attempts, same_error, after_retries, .. } = one;
-            Some(Override { message_type: message_type?, attempts, same_error, after_retries })
+            let ByTypeFile {
+                message_type,
+                attempts,
+                same_error,
+                after_retries,
+                ..
+            } = one;
+            Some(Override {
+                message_type: message_type?,
+                attempts,
+                same_error,
+                after_retries,
+            })
         };
         Judge {
             rules: self
@@ -116,20 +132,32 @@ impl Classification {
                 same_error: same_error.unwrap_or(default.same_error),
                 after_retries: after_retries.unwrap_or(default.after_retries),
             },
-            overrides: by_type.into_iter().filter(|one| holds(&one.profiles)).filter_map(other).collect(),
+            overrides: by_type
+                .into_iter()
+                .filter(|one| holds(&one.profiles))
+                .filter_map(other)
+                .collect(),
         }
     }
 
     /// Lists every reference to a profile, with the section that makes it.
     pub fn profiles(&self) -> impl Iterator<Item = (String, &str)> {
-        let rules = self
-            .rules
+        let rules = self.rules.iter().map(|rule| {
+            (
+                format!("the rule `{}`", rule.name.as_deref().unwrap_or_default()),
+                &rule.profiles,
+            )
+        });
+        let numbers = self
+            .judgement
+            .by_type
             .iter()
-            .map(|rule| (format!("the rule `{}`", rule.name.as_deref().unwrap_or_default()), &rule.profiles));
-        let numbers =
-            self.judgement.by_type.iter().map(|one| ("judgement.by_type".to_owned(), &one.profiles));
+            .map(|one| ("judgement.by_type".to_owned(), &one.profiles));
         rules.chain(numbers).flat_map(|(what, profiles)| {
-            profiles.iter().flatten().map(move |profile| (what.clone(), profile.as_str()))
+            profiles
+                .iter()
+                .flatten()
+                .map(move |profile| (what.clone(), profile.as_str()))
         })
     }
 }
@@ -144,22 +172,37 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
                 faults.push(Fault::new(at, format!("{path} has no {key}")));
             }
         }
-        let conditions =
-            keys.iter().filter(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
+        let conditions = keys
+            .iter()
+            .filter(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
         if conditions.count() == 0 {
-            faults.push(Fault::new(at, format!("{path} has no condition, so it would match everything")));
+            faults.push(Fault::new(
+                at,
+                format!("{path} has no condition, so it would match everything"),
+            ));
         }
         let name = keys
             .iter()
             .find(|(key, _)| key.get_ref() == "name")
             .and_then(|(_, value)| value.get_ref().as_str());
-        let Some(name) = name.map(str::to_owned) else { return };
+        let Some(name) = name.map(str::to_owned) else {
+            return;
+        };
         if name.trim().is_empty() || name.chars().any(char::is_control) {
-            faults.push(Fault::new(at, format!("{path}.name is empty or contains control characters")));
+            faults.push(Fault::new(
+                at,
+                format!("{path}.name is empty or contains control characters"),
+            ));
         } else if RULES.iter().any(|rule| rule.name == name) {
-            faults.push(Fault::new(at, format!("{path}: `{name}` is the name of a built-in rule")));
+            faults.push(Fault::new(
+                at,
+                format!("{path}: `{name}` is the name of a built-in rule"),
+            ));
         } else if names.contains(&name) {
-            faults.push(Fault::new(at, format!("{path}: duplicate rule name `{name}`")));
+            faults.push(Fault::new(
+                at,
+                format!("{path}: duplicate rule name `{name}`"),
+            ));
         }
         names.push(name);
     });
@@ -174,12 +217,17 @@ pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
             key_problems::<JudgementFile>(&one, "judgement", faults);
             continue;
         }
-        each(value, "judgement.by_type", faults, |at, path, keys, faults| {
-            key_problems::<ByTypeFile>(keys, path, faults);
-            if !has(keys, "message_type") {
-                faults.push(Fault::new(at, format!("{path} has no message_type")));
-            }
-        });
+        each(
+            value,
+            "judgement.by_type",
+            faults,
+            |at, path, keys, faults| {
+                key_problems::<ByTypeFile>(keys, path, faults);
+                if !has(keys, "message_type") {
+                    faults.push(Fault::new(at, format!("{path} has no message_type")));
+                }
+            },
+        );
     }
 }
 
@@ -194,7 +242,12 @@ fn each(
     faults: &mut Vec<Fault>,
     mut look: impl FnMut(usize, &str, &DeTable<'_>, &mut Vec<Fault>),
 ) {
-    let wrong = |at: usize| Fault::new(at, format!("{name} is not an array of tables; write [[{name}]]"));
+    let wrong = |at: usize| {
+        Fault::new(
+            at,
+            format!("{name} is not an array of tables; write [[{name}]]"),
+        )
+    };
     let DeValue::Array(items) = value.get_ref() else {
         faults.push(wrong(value.span().start));
         return;
@@ -202,14 +255,21 @@ fn each(
     for (number, item) in items.iter().enumerate() {
         match item.get_ref() {
             DeValue::Table(keys) => {
-                look(item.span().start, &format!("{name}[{}]", number + 1), keys, faults);
+                look(
+                    item.span().start,
+                    &format!("{name}[{}]", number + 1),
+                    keys,
+                    faults,
+                );
             }
             _ => faults.push(wrong(item.span().start)),
         }
     }
 }
 
-fn one<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) -> Result<Option<T>, D::Error> {
+fn one<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
     let text = String::deserialize(deserializer)?;
     text.parse().map(Some).map_err(serde::de::Error::custom)
 }
@@ -228,7 +288,9 @@ fn ending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Verdict>,
     }
 }
 
-fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) -> Result<Vec<T>, D::Error> {
+fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
+    deserializer: D,
+) -> Result<Vec<T>, D::Error> {
     struct Values<T>(PhantomData<T>);
     impl<'de, T: FromStr<Err: Display>> Visitor<'de> for Values<T> {
         type Value = Vec<T>;

@@ -45,7 +45,10 @@ impl SecretCommand {
     pub(super) fn output(&self) -> Result<Secret> {
         // The command might prompt, and the user has only pressed Tab.
         if self.env.var(ASKS_FOR_COMPLETIONS).is_some() {
-            return Err(Error::config(format!("{} is not run during shell completion", self.key)));
+            return Err(Error::config(format!(
+                "{} is not run during shell completion",
+                self.key
+            )));
         }
         if !self.env.has_terminal() {
             return self.output_within(LIMIT);
@@ -56,9 +59,18 @@ impl SecretCommand {
 
     fn spawn(&self) -> std::io::Result<Child> {
         let mut process = Command::new("sh");
-        process.arg("-c").arg(&self.command).stdout(Stdio::piped()).env_clear().envs(self.env.variables());
+        process
+            .arg("-c")
+            .arg(&self.command)
+            .stdout(Stdio::piped())
+            .env_clear()
+            .envs(self.env.variables());
         // The command must not consume our standard input, which may contain message ids.
-        match self.env.has_terminal().then(|| std::fs::File::open("/dev/tty")) {
+        match self
+            .env
+            .has_terminal()
+            .then(|| std::fs::File::open("/dev/tty"))
+        {
             Some(Ok(terminal)) => process.stdin(terminal).spawn(),
             Some(Err(_)) | None => {
                 own_group(&mut process);
@@ -69,8 +81,13 @@ impl SecretCommand {
 
     fn output_within(&self, limit: Duration) -> Result<Secret> {
         let failed = |what: &str| Error::config(format!("{self:?} {what}"));
-        let mut child = self.spawn().map_err(|cause| failed("could not be started").because(cause))?;
-        let outputs = (read_in_thread(child.stdout.take()), read_in_thread(child.stderr.take()));
+        let mut child = self
+            .spawn()
+            .map_err(|cause| failed("could not be started").because(cause))?;
+        let outputs = (
+            read_in_thread(child.stdout.take()),
+            read_in_thread(child.stderr.take()),
+        );
 
         let deadline = Instant::now() + limit;
         let status = loop {
@@ -80,7 +97,10 @@ impl SecretCommand {
                 Ok(None) => {
                     stop(&mut child);
                     return Err(with_complaint(
-                        failed(&format!("timed out after {}", humantime::format_duration(limit))),
+                        failed(&format!(
+                            "timed out after {}",
+                            humantime::format_duration(limit)
+                        )),
                         &outputs.1.recv_timeout(POLL).unwrap_or_default(),
                     ));
                 }
@@ -88,8 +108,15 @@ impl SecretCommand {
             }
         };
         // A process that the command left behind may hold the pipe open.
-        let left = || deadline.saturating_duration_since(Instant::now()).clamp(POLL, LIMIT);
-        let complaint = outputs.1.recv_timeout(left().min(Duration::from_secs(1))).unwrap_or_default();
+        let left = || {
+            deadline
+                .saturating_duration_since(Instant::now())
+                .clamp(POLL, LIMIT)
+        };
+        let complaint = outputs
+            .1
+            .recv_timeout(left().min(Duration::from_secs(1)))
+            .unwrap_or_default();
         if !status.success() {
             let error = failed(&format!("failed ({status})"))
                 .hint("run the command in a shell; it should print one line and exit with 0");
@@ -97,7 +124,9 @@ impl SecretCommand {
         }
         let Ok(output) = outputs.0.recv_timeout(left()) else {
             stop(&mut child);
-            return Err(failed("left a background process that is holding its output open"));
+            return Err(failed(
+                "left a background process that is holding its output open",
+            ));
         };
         let Ok(output) = String::from_utf8(output) else {
             return Err(failed("printed invalid UTF-8"));
@@ -148,7 +177,10 @@ fn stop(child: &mut Child) {
     #[cfg(unix)]
     if let Ok(id) = i32::try_from(child.id()) {
         // The process may have exited already.
-        let _ = nix::sys::signal::killpg(nix::unistd::Pid::from_raw(id), nix::sys::signal::Signal::SIGKILL);
+        let _ = nix::sys::signal::killpg(
+            nix::unistd::Pid::from_raw(id),
+            nix::sys::signal::Signal::SIGKILL,
+        );
     }
     let _ = child.kill();
     let _ = child.wait();
@@ -161,35 +193,62 @@ mod tests {
     use super::*;
 
     fn run(command: &str) -> Result<String> {
-        let env = Env::empty().with("PATH", std::env::var_os("PATH").unwrap()).with("WHO", "ann");
-        let command =
-            SecretCommand { key: "url_command", command: command.to_owned(), origin: Origin::Default, env };
-        Ok(command.output_within(Duration::from_millis(500))?.reveal().to_owned())
+        let env = Env::empty()
+            .with("PATH", std::env::var_os("PATH").unwrap())
+            .with("WHO", "ann");
+        let command = SecretCommand {
+            key: "url_command",
+            command: command.to_owned(),
+            origin: Origin::Default,
+            env,
+        };
+        Ok(command
+            .output_within(Duration::from_millis(500))?
+            .reveal()
+            .to_owned())
     }
 
     fn error_text(command: &str) -> String {
         let error = run(command).unwrap_err();
         assert_eq!(error.status(), crate::error::ExitStatus::Config);
-        format!("{error}; {}", error.source().map(ToString::to_string).unwrap_or_default())
+        format!(
+            "{error}; {}",
+            error.source().map(ToString::to_string).unwrap_or_default()
+        )
     }
 
     #[test]
     fn the_output_is_trimmed_and_the_environment_is_the_injected_one() {
-        assert_eq!(run("echo \" postgres://$WHO@db\"").unwrap(), "postgres://ann@db");
+        assert_eq!(
+            run("echo \" postgres://$WHO@db\"").unwrap(),
+            "postgres://ann@db"
+        );
         assert_eq!(run("cat; echo x").unwrap(), "x", "standard input is empty");
     }
 
     #[test]
     fn a_failure_shows_the_complaint_but_no_password() {
         let message = error_text("echo 'bad postgres://ann:s3cret@db/x' >&2; exit 3");
-        assert_eq!(message, "the url_command of default failed (exit status: 3); bad postgres://***@db/x");
-        assert!(!run("exit 3").unwrap_err().hints().is_empty(), "an error says what to do");
+        assert_eq!(
+            message,
+            "the url_command of default failed (exit status: 3); bad postgres://***@db/x"
+        );
+        assert!(
+            !run("exit 3").unwrap_err().hints().is_empty(),
+            "an error says what to do"
+        );
     }
 
     #[test]
     fn silence_is_a_failure() {
-        assert_eq!(error_text("echo '  '"), "the url_command of default printed nothing; ");
-        assert_eq!(error_text("echo a; echo b"), "the url_command of default printed more than one line; ");
+        assert_eq!(
+            error_text("echo '  '"),
+            "the url_command of default printed nothing; "
+        );
+        assert_eq!(
+            error_text("echo a; echo b"),
+            "the url_command of default printed more than one line; "
+        );
     }
 
     #[test]

@@ -17,7 +17,10 @@ pub(super) fn is_demo(profile: &str) -> bool {
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let folder = match env.var("WHIZBANG_DEMO_DIR") {
         Some(folder) => env.absolute(folder),
-        None => env.xdg("XDG_STATE_HOME", ".local/state")?.join("whizbang").join("demo"),
+        None => env
+            .xdg("XDG_STATE_HOME", ".local/state")?
+            .join("whizbang")
+            .join("demo"),
     };
     Some(folder.join("config.toml"))
 }
@@ -28,7 +31,8 @@ pub(super) fn is_asked_for(flags: &SettingsFlags, env: &Env) -> bool {
         (_, Some(name)) => is_demo(name),
         (Some(_), None) => false,
         (None, None) => {
-            env.var("WHIZBANG_DATABASE_URL").is_none() && env.var("WHIZBANG_PROFILE").is_some_and(is_demo)
+            env.var("WHIZBANG_DATABASE_URL").is_none()
+                && env.var("WHIZBANG_PROFILE").is_some_and(is_demo)
         }
     }
 }

@@ -27,12 +27,20 @@ impl Settings {
                 listed(target.servers().map(|server| &server.host.value))
             }),
             row("hostaddr", target.server.address.as_ref(), |_| {
-                listed(target.servers().filter_map(|server| Some(server.address.as_ref()?.value)))
+                listed(
+                    target
+                        .servers()
+                        .filter_map(|server| Some(server.address.as_ref()?.value)),
+                )
             }),
             row("port", Some(&target.server.port), |_| {
                 listed(target.servers().map(|server| server.port.value))
             }),
-            row("target_session_attrs", Some(&target.wanted), ToString::to_string),
+            row(
+                "target_session_attrs",
+                Some(&target.wanted),
+                ToString::to_string,
+            ),
             row("load_balance_hosts", Some(&target.shuffled), |shuffled| {
                 if *shuffled { "random" } else { "disable" }.to_owned()
             }),
@@ -44,15 +52,35 @@ impl Settings {
                 ToString::to_string,
             ),
             row("sslmode", Some(&target.sslmode), ToString::to_string),
-            row("protection", Some(&target.sslmode), |_| target.protection().to_owned()),
-            row("sslrootcert", target.root_certificates.as_ref(), ToString::to_string),
-            row("sslcert", target.client_certificate.as_ref(), |path| path.display().to_string()),
-            row("sslkey", target.client_key.as_ref(), |path| path.display().to_string()),
-            row("options", target.server_options.as_ref(), |options| server_options(options)),
+            row("protection", Some(&target.sslmode), |_| {
+                target.protection().to_owned()
+            }),
+            row(
+                "sslrootcert",
+                target.root_certificates.as_ref(),
+                ToString::to_string,
+            ),
+            row("sslcert", target.client_certificate.as_ref(), |path| {
+                path.display().to_string()
+            }),
+            row("sslkey", target.client_key.as_ref(), |path| {
+                path.display().to_string()
+            }),
+            row("options", target.server_options.as_ref(), |options| {
+                server_options(options)
+            }),
             row("schema", Some(&self.schemas), schemas),
             row("trace_url", self.trace_url.as_ref(), String::clone),
-            row("partial_view", Some(&self.partial_view), ToString::to_string),
-            row("library_sagas", Some(&self.library_sagas), ToString::to_string),
+            row(
+                "partial_view",
+                Some(&self.partial_view),
+                ToString::to_string,
+            ),
+            row(
+                "library_sagas",
+                Some(&self.library_sagas),
+                ToString::to_string,
+            ),
             row("statement_timeout", Some(&self.statement_timeout), duration),
             row("lock_timeout", Some(&self.lock_timeout), duration),
             row("connect_timeout", Some(&self.connect_timeout), duration),
@@ -60,7 +88,11 @@ impl Settings {
             row("actor", self.actor.as_ref(), String::clone),
             row("reason", self.reason.as_ref(), String::clone),
             row("ticket", self.ticket.as_ref(), String::clone),
-            row("retention_items", self.retention_items.shown().as_ref(), duration),
+            row(
+                "retention_items",
+                self.retention_items.shown().as_ref(),
+                duration,
+            ),
             row(
                 "redact_keys",
                 Some(self.redact_keys.shown()).filter(|keys| !keys.value.is_empty()),
@@ -69,11 +101,25 @@ impl Settings {
             row(
                 "invariants",
                 Some(self.invariants.shown()).filter(|known| !known.value.is_empty()),
-                |known| known.iter().map(|invariant| invariant.name.as_str()).collect::<Vec<_>>().join(", "),
+                |known| {
+                    known
+                        .iter()
+                        .map(|invariant| invariant.name.as_str())
+                        .collect::<Vec<_>>()
+                        .join(", ")
+                },
             ),
-            row("sagas", Some(self.sagas.shown()).filter(|sagas| !sagas.value.is_empty()), |sagas| {
-                sagas.iter().map(|saga| saga.name.as_str()).collect::<Vec<_>>().join(", ")
-            }),
+            row(
+                "sagas",
+                Some(self.sagas.shown()).filter(|sagas| !sagas.value.is_empty()),
+                |sagas| {
+                    sagas
+                        .iter()
+                        .map(|saga| saga.name.as_str())
+                        .collect::<Vec<_>>()
+                        .join(", ")
+                },
+            ),
         ]
         .into_iter()
         .chain(judgement(self.judge.shown()))
@@ -84,19 +130,39 @@ impl Settings {
 /// Describes the error classification settings, listing rules by name.
 fn judgement(judge: &Judge) -> [SettingRow; 4] {
     let row = |key, value: String, standard: bool| {
-        let origin = if standard { "default" } else { "configuration file" };
-        SettingRow { key, value: Some(value), origin: Some(origin.to_owned()) }
+        let origin = if standard {
+            "default"
+        } else {
+            "configuration file"
+        };
+        SettingRow {
+            key,
+            value: Some(value),
+            origin: Some(origin.to_owned()),
+        }
     };
     let (limits, standard) = (judge.limits, Limits::default());
     let rules: Vec<&str> = judge.rules.iter().map(|rule| rule.name.as_str()).collect();
     let classify = match rules[..] {
-        [] => SettingRow { key: "classify", value: None, origin: None },
+        [] => SettingRow {
+            key: "classify",
+            value: None,
+            origin: None,
+        },
         _ => row("classify", rules.join(", "), false),
     };
     [
         classify,
-        row("judgement_attempts", limits.attempts.to_string(), limits.attempts == standard.attempts),
-        row("judgement_same_error", limits.same_error.to_string(), limits.same_error == standard.same_error),
+        row(
+            "judgement_attempts",
+            limits.attempts.to_string(),
+            limits.attempts == standard.attempts,
+        ),
+        row(
+            "judgement_same_error",
+            limits.same_error.to_string(),
+            limits.same_error == standard.same_error,
+        ),
         row(
             "judgement_after_retries",
             limits.after_retries.to_string(),
@@ -105,12 +171,22 @@ fn judgement(judge: &Judge) -> [SettingRow; 4] {
     ]
 }
 
-fn row<T>(key: &'static str, setting: Option<&Sourced<T>>, show: impl FnOnce(&T) -> String) -> SettingRow {
+fn row<T>(
+    key: &'static str,
+    setting: Option<&Sourced<T>>,
+    show: impl FnOnce(&T) -> String,
+) -> SettingRow {
     match setting {
-        Some(Sourced { value, origin }) => {
-            SettingRow { key, value: Some(show(value)), origin: Some(origin.to_string()) }
-        }
-        None => SettingRow { key, value: None, origin: None },
+        Some(Sourced { value, origin }) => SettingRow {
+            key,
+            value: Some(show(value)),
+            origin: Some(origin.to_string()),
+        },
+        None => SettingRow {
+            key,
+            value: None,
+            origin: None,
+        },
     }
 }
 
@@ -125,7 +201,11 @@ fn duration(duration: &Duration) -> String {
 }
 
 fn server_options(options: &[(String, String)]) -> String {
-    options.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
+    options
+        .iter()
+        .map(|(name, value)| format!("{name}={value}"))
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 fn schemas(choice: &Scope) -> String {

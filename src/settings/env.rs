@@ -47,7 +47,8 @@ impl Env {
 
     #[must_use]
     pub(super) fn without(mut self, is_left_out: impl Fn(&str) -> bool) -> Self {
-        self.variables.retain(|name, _| !name.to_str().is_some_and(&is_left_out));
+        self.variables
+            .retain(|name, _| !name.to_str().is_some_and(&is_left_out));
         self
     }
 
@@ -72,7 +73,10 @@ impl Env {
     /// Says whether somebody is there to answer the prompts of a configured command.
     #[must_use]
     pub fn with_terminal(self, has_terminal: bool) -> Self {
-        Self { has_terminal, ..self }
+        Self {
+            has_terminal,
+            ..self
+        }
     }
 
     pub(super) fn has_terminal(&self) -> bool {
@@ -96,7 +100,9 @@ impl Env {
     }
 
     pub(super) fn is_garbled(&self, name: &str) -> bool {
-        self.variables.get(OsStr::new(name)).is_some_and(|value| value.to_str().is_none())
+        self.variables
+            .get(OsStr::new(name))
+            .is_some_and(|value| value.to_str().is_none())
     }
 
     /// All variables, for a child process.
@@ -127,7 +133,11 @@ impl Env {
 
     /// A path for display: the home folder becomes `~`.
     pub fn display(&self, path: &Path) -> String {
-        match self.home.as_deref().and_then(|home| path.strip_prefix(home).ok()) {
+        match self
+            .home
+            .as_deref()
+            .and_then(|home| path.strip_prefix(home).ok())
+        {
             Some(rest) => format!("~/{}", rest.display()),
             None => path.display().to_string(),
         }
@@ -136,14 +146,19 @@ impl Env {
     /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The specification says to
     /// ignore relative paths.
     pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
-        let chosen = self.var(variable).map(PathBuf::from).filter(|path| path.is_absolute());
+        let chosen = self
+            .var(variable)
+            .map(PathBuf::from)
+            .filter(|path| path.is_absolute());
         chosen.or_else(|| self.home.as_ref().map(|home| home.join(fallback)))
     }
 }
 
 #[cfg(unix)]
 fn account() -> Option<(String, PathBuf)> {
-    let user = nix::unistd::User::from_uid(nix::unistd::geteuid()).ok().flatten()?;
+    let user = nix::unistd::User::from_uid(nix::unistd::geteuid())
+        .ok()
+        .flatten()?;
     Some((user.name, user.dir))
 }
 

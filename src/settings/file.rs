@@ -12,7 +12,9 @@ use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::classify::{Classification, ClassifyFile, JudgementFile, classify_problems, judgement_problems};
+use super::classify::{
+    Classification, ClassifyFile, JudgementFile, classify_problems, judgement_problems,
+};
 use super::demo::{DEMO_PROFILES, demo_config_path};
 use super::env::Env;
 use super::fleet::{self, FleetFile};
@@ -34,7 +36,11 @@ use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 pub fn config_path(env: &Env) -> Option<PathBuf> {
     match env.var("WHIZBANG_CONFIG") {
         Some(path) => Some(env.absolute(path)),
-        None => Some(env.xdg("XDG_CONFIG_HOME", ".config")?.join("whizbang").join("config.toml")),
+        None => Some(
+            env.xdg("XDG_CONFIG_HOME", ".config")?
+                .join("whizbang")
+                .join("config.toml"),
+        ),
     }
 }
 
@@ -96,7 +102,9 @@ pub(super) struct ProfileFile {
 impl std::fmt::Debug for ProfileFile {
     /// Omits the URL, which may contain a password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ProfileFile").field("schema", &self.schema).finish_non_exhaustive()
+        f.debug_struct("ProfileFile")
+            .field("schema", &self.schema)
+            .finish_non_exhaustive()
     }
 }
 
@@ -111,27 +119,39 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let duration = humantime::parse_duration(&text).map_err(|cause| {
-        serde::de::Error::custom(format!("invalid duration ({cause}); use a value such as 30s or 2m"))
+        serde::de::Error::custom(format!(
+            "invalid duration ({cause}); use a value such as 30s or 2m"
+        ))
     })?;
     if duration.is_zero() {
-        return Err(serde::de::Error::custom("zero is not allowed because it would mean no limit"));
+        return Err(serde::de::Error::custom(
+            "zero is not allowed because it would mean no limit",
+        ));
     }
     Ok(Some(duration))
 }
 
-fn trace_url<'de, D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Option<String>, D::Error> {
+fn trace_url<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> std::result::Result<Option<String>, D::Error> {
     let template = String::deserialize(deserializer)?;
-    match Correlation::PLACEHOLDERS.iter().any(|placeholder| template.contains(placeholder)) {
+    match Correlation::PLACEHOLDERS
+        .iter()
+        .any(|placeholder| template.contains(placeholder))
+    {
         true => Ok(Some(template)),
-        false => {
-            Err(serde::de::Error::custom(format!("must contain {}", Correlation::PLACEHOLDERS.join(" or "))))
-        }
+        false => Err(serde::de::Error::custom(format!(
+            "must contain {}",
+            Correlation::PLACEHOLDERS.join(" or ")
+        ))),
     }
 }
 
 /// Reads the configuration file, if there is one. On failure, records every problem and returns `None`.
 pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> {
-    let Some(path) = config_path(env) else { return Some(Configuration::default()) };
+    let Some(path) = config_path(env) else {
+        return Some(Configuration::default());
+    };
     let configuration = load_from(&path, env, user_problems, problems)?;
     if configuration.is_none() && env.var("WHIZBANG_CONFIG").is_some() {
         let shown = env.display(&path);
@@ -146,15 +166,24 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
 
 /// The redactor for a command that does not connect, or `None` if the file is invalid.
 pub fn configured_redactor(env: &Env) -> Option<Redactor> {
-    let configured = load(env, &mut Problems::default())?.redact_keys.map(|keys| keys.value);
+    let configured = load(env, &mut Problems::default())?
+        .redact_keys
+        .map(|keys| keys.value);
     Some(Redactor::with_defaults(&configured.unwrap_or_default()))
 }
 
 /// Lists the profile names, including the demo's while it runs. An invalid file contributes none.
 pub fn usable_profiles(env: &Env) -> Vec<String> {
     let mut problems = Problems::default();
-    let files = [load(env, &mut problems), load_demo(env, &mut problems).flatten()];
-    files.into_iter().flatten().flat_map(|file| file.profiles.into_keys()).collect()
+    let files = [
+        load(env, &mut problems),
+        load_demo(env, &mut problems).flatten(),
+    ];
+    files
+        .into_iter()
+        .flatten()
+        .flat_map(|file| file.profiles.into_keys())
+        .collect()
 }
 
 /// Like [`load`], for the demo. Returns `Some(None)` if the demo has no configuration.
@@ -172,26 +201,41 @@ fn load_from(
     problems: &mut Problems,
 ) -> Option<Option<Configuration>> {
     let shown = env.display(path);
-    let Some(text) = problems.keep(read(path, &shown))? else { return Some(None) };
+    let Some(text) = problems.keep(read(path, &shown))? else {
+        return Some(None);
+    };
     of_text(&text, shown, find, problems).map(Some)
 }
 
-fn of_text(text: &str, shown: String, find: FindProblems, problems: &mut Problems) -> Option<Configuration> {
+fn of_text(
+    text: &str,
+    shown: String,
+    find: FindProblems,
+    problems: &mut Problems,
+) -> Option<Configuration> {
     let file = parse::<ConfigurationFile>(text, &shown, find, problems)?;
     let in_file = || Origin::File(shown.clone());
     Some(Configuration {
-        default_profile: file.default_profile.map(|name| Sourced::new(name, in_file())),
+        default_profile: file
+            .default_profile
+            .map(|name| Sourced::new(name, in_file())),
         profiles: file.profile,
         fleets: file.fleet,
         webhooks: file.notify,
         invariants: file.invariant,
-        redact_keys: file.redact.and_then(|redact| redact.keys).map(|keys| Sourced::new(keys, in_file())),
+        redact_keys: file
+            .redact
+            .and_then(|redact| redact.keys)
+            .map(|keys| Sourced::new(keys, in_file())),
         sagas: file.saga,
         retention_items: file
             .retention
             .and_then(|section| section.items)
             .map(|items| Sourced::new(items, in_file())),
-        classification: Classification { rules: file.classify, judgement: file.judgement },
+        classification: Classification {
+            rules: file.classify,
+            judgement: file.judgement,
+        },
         shown: Some(shown),
     })
 }
@@ -199,7 +243,9 @@ fn of_text(text: &str, shown: String, find: FindProblems, problems: &mut Problem
 pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
     match read_file(path, SETTINGS_BYTES) {
         Ok(text) => Ok(Some(text)),
-        Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
+        Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+            Ok(None)
+        }
         Err(cause) => Err(Error::config(format!("cannot read {shown}")).because(cause)),
     }
 }
@@ -220,21 +266,32 @@ fn parse<T: for<'de> Deserialize<'de>>(
             match toml::from_str::<T>(text) {
                 Ok(parsed) => Some(parsed),
                 Err(cause) if faults.is_empty() => {
-                    faults.push(Fault::new(cause.span().map_or(0, |span| span.start), cause.message()));
+                    faults.push(Fault::new(
+                        cause.span().map_or(0, |span| span.start),
+                        cause.message(),
+                    ));
                     None
                 }
                 Err(_) => None,
             }
         }
         Err(cause) => {
-            faults.push(Fault::new(cause.span().map_or(0, |span| span.start), cause.message()));
+            faults.push(Fault::new(
+                cause.span().map_or(0, |span| span.start),
+                cause.message(),
+            ));
             None
         }
     };
     let sound = faults.is_empty();
     for fault in faults.into_iter().take(REPORTED_MISTAKES) {
-        let line = text.get(..fault.at).map_or(1, |before| before.matches('\n').count() + 1);
-        problems.push(Error::config(format!("{shown}, line {line}: {}", fault.message)));
+        let line = text
+            .get(..fault.at)
+            .map_or(1, |before| before.matches('\n').count() + 1);
+        problems.push(Error::config(format!(
+            "{shown}, line {line}: {}",
+            fault.message
+        )));
     }
     parsed.filter(|_| sound)
 }
@@ -247,14 +304,20 @@ pub(super) struct Fault {
 impl Fault {
     /// `at` is the byte offset in the file.
     pub(super) fn new(at: usize, message: impl AsRef<str>) -> Self {
-        Self { at, message: printable(&message.as_ref().replace('\n', ": "), 400) }
+        Self {
+            at,
+            message: printable(&message.as_ref().replace('\n', ": "), 400),
+        }
     }
 }
 
 /// Validates the user's file, in which the demo's profile names are reserved.
 fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
-        for (name, _) in DEMO_PROFILES.iter().filter_map(|name| profiles.get_key_value(*name)) {
+        for (name, _) in DEMO_PROFILES
+            .iter()
+            .filter_map(|name| profiles.get_key_value(*name))
+        {
             let message = format!("the name {} is reserved for the demo", name.get_ref());
             faults.push(Fault::new(name.span().start, message));
         }
@@ -270,18 +333,24 @@ fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
                     let path = format!("profile.{}", name.get_ref());
                     match profile.get_ref() {
                         DeValue::Table(keys) => profile_problems(keys, &path, faults),
-                        other => faults.push(wrong_type(name.span().start, &path, other, "a table")),
+                        other => {
+                            faults.push(wrong_type(name.span().start, &path, other, "a table"))
+                        }
                     }
                 }
             }
             ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
             ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
-            ("fleet", DeValue::Table(fleets)) => fleet::problems(fleets, &profile_names(table), faults),
+            ("fleet", DeValue::Table(fleets)) => {
+                fleet::problems(fleets, &profile_names(table), faults)
+            }
             ("notify", DeValue::Table(webhooks)) => webhook::problems(webhooks, faults),
             ("classify", _) => classify_problems(value, faults),
             ("judgement", DeValue::Table(keys)) => judgement_problems(keys, faults),
             ("redact", DeValue::Table(keys)) => key_problems::<RedactFile>(keys, "redact", faults),
-            ("retention", DeValue::Table(keys)) => key_problems::<RetentionFile>(keys, "retention", faults),
+            ("retention", DeValue::Table(keys)) => {
+                key_problems::<RetentionFile>(keys, "retention", faults)
+            }
             (name, _) => key_problem::<ConfigurationFile>(name, key, value, "", faults),
         }
     }
@@ -289,11 +358,17 @@ fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
 
 /// Lists the profile names, to validate sections that refer to them.
 fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
-    let profiles = table.iter().filter_map(|(key, value)| match (key.get_ref().as_ref(), value.get_ref()) {
-        ("profile", DeValue::Table(profiles)) => Some(profiles),
-        _ => None,
-    });
-    profiles.flat_map(|profiles| profiles.iter()).map(|(name, _)| name.get_ref().as_ref()).collect()
+    let profiles =
+        table.iter().filter_map(
+            |(key, value)| match (key.get_ref().as_ref(), value.get_ref()) {
+                ("profile", DeValue::Table(profiles)) => Some(profiles),
+                _ => None,
+            },
+        );
+    profiles
+        .flat_map(|profiles| profiles.iter())
+        .map(|(name, _)| name.get_ref().as_ref())
+        .collect()
 }
 
 fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
@@ -301,17 +376,36 @@ fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
     exactly_one_of(&["url", "url_command", "url_from"], table, path, faults);
 }
 
-pub(super) fn exactly_one_of(names: &[&str], table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
-    let found: Vec<_> = names.iter().filter_map(|name| Some(table.get_key_value(*name)?.0)).collect();
+pub(super) fn exactly_one_of(
+    names: &[&str],
+    table: &DeTable<'_>,
+    path: &str,
+    faults: &mut Vec<Fault>,
+) {
+    let found: Vec<_> = names
+        .iter()
+        .filter_map(|name| Some(table.get_key_value(*name)?.0))
+        .collect();
     match found[..] {
         [_] => {}
         [first, second, ..] => faults.push(Fault::new(
             first.span().start.max(second.span().start),
-            format!("{path} has both {} and {}; only one is allowed", first.get_ref(), second.get_ref()),
+            format!(
+                "{path} has both {} and {}; only one is allowed",
+                first.get_ref(),
+                second.get_ref()
+            ),
         )),
         [] => {
-            let at = table.iter().map(|(key, _)| key.span().start).min().unwrap_or(0);
-            faults.push(Fault::new(at, format!("{path} has neither {}", names.join(" nor "))));
+            let at = table
+                .iter()
+                .map(|(key, _)| key.span().start)
+                .min()
+                .unwrap_or(0);
+            faults.push(Fault::new(
+                at,
+                format!("{path} has neither {}", names.join(" nor ")),
+            ));
         }
     }
 }
@@ -320,7 +414,9 @@ pub(super) fn exactly_one_of(names: &[&str], table: &DeTable<'_>, path: &str, fa
 pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
     let mut problems = Problems::default();
     let configuration = of_text(text, shown.to_owned(), user_problems, &mut problems);
-    problems.into_first().map_or(Ok(configuration.unwrap_or_default()), Err)
+    problems
+        .into_first()
+        .map_or(Ok(configuration.unwrap_or_default()), Err)
 }
 
 /// Validates each key of a table separately.
@@ -345,14 +441,23 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     let mut single = DeTable::new();
     single.insert(key.clone(), value.clone());
     let table = Spanned::new(key.span(), single);
-    let Err(cause) = T::deserialize(table.into_deserializer()) else { return };
+    let Err(cause) = T::deserialize(table.into_deserializer()) else {
+        return;
+    };
     let at = key.span().start;
-    let path = if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") };
+    let path = if path.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{path}.{name}")
+    };
     let message = cause.message();
     let expected = || message.rsplit(", expected ").next().unwrap_or_default();
     if message.starts_with("unknown field") {
         let allowed = expected().trim_start_matches("one of ").to_owned();
-        faults.push(Fault::new(at, format!("unknown key `{path}`, expected one of {allowed}")));
+        faults.push(Fault::new(
+            at,
+            format!("unknown key `{path}`, expected one of {allowed}"),
+        ));
     } else if message.starts_with("invalid type") {
         faults.push(wrong_type(at, &path, value.get_ref(), expected()));
     } else {
@@ -362,6 +467,16 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
 
 /// Omits the value, which may contain a password.
 pub(super) fn wrong_type(at: usize, path: &str, value: &DeValue<'_>, expected: &str) -> Fault {
-    let article = if value.type_str().starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
-    Fault::new(at, format!("{path} is {article} {}, expected {expected}", value.type_str()))
+    let article = if value.type_str().starts_with(['a', 'e', 'i', 'o', 'u']) {
+        "an"
+    } else {
+        "a"
+    };
+    Fault::new(
+        at,
+        format!(
+            "{path} is {article} {}, expected {expected}",
+            value.type_str()
+        ),
+    )
 }

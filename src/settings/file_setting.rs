@@ -28,8 +28,12 @@ impl<T> FileSetting<T> {
     pub fn known(&self, what: &str) -> Result<&T> {
         match &self.fault {
             None => Ok(&self.value),
-            Some(fault) => Err(Error::config(format!("cannot determine {what}: {fault}"))
-                .hint(format!("fix the configuration file; run {} for details", command!("config check")))),
+            Some(fault) => Err(
+                Error::config(format!("cannot determine {what}: {fault}")).hint(format!(
+                    "fix the configuration file; run {} for details",
+                    command!("config check")
+                )),
+            ),
         }
     }
 

@@ -52,7 +52,10 @@ impl SettingsFlags {
         Connection {
             profile: self.profile.clone(),
             fleet: self.fleet.clone(),
-            url: self.database_url.clone().filter(|url| redact_url(url) == *url),
+            url: self
+                .database_url
+                .clone()
+                .filter(|url| redact_url(url) == *url),
             secret_url: self.database_url.is_some(),
             schemas: self.schemas.clone(),
             all_schemas: self.all_schemas,

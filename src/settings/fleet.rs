@@ -38,7 +38,11 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
 
 /// The names of all fleets. There are none if the configuration has a mistake.
 pub fn fleet_names(env: &Env) -> Vec<String> {
-    file::load(env, &mut Problems::default()).unwrap_or_default().fleets.into_keys().collect()
+    file::load(env, &mut Problems::default())
+        .unwrap_or_default()
+        .fleets
+        .into_keys()
+        .collect()
 }
 
 pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fault>) {
@@ -49,7 +53,8 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
             continue;
         };
         key_problems::<FleetFile>(keys, &path, faults);
-        let Ok(FleetFile { profiles }) = FleetFile::deserialize(fleet.clone().into_deserializer()) else {
+        let Ok(FleetFile { profiles }) = FleetFile::deserialize(fleet.clone().into_deserializer())
+        else {
             continue;
         };
         if profiles.is_empty() {
@@ -57,9 +62,19 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
         }
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
-                faults.push(Fault::new(at, format!("{path} lists the profile `{profile}` twice")));
-            } else if !known.iter().chain(&DEMO_PROFILES).any(|known| known == profile) {
-                faults.push(Fault::new(at, format!("{path} lists an unknown profile `{profile}`")));
+                faults.push(Fault::new(
+                    at,
+                    format!("{path} lists the profile `{profile}` twice"),
+                ));
+            } else if !known
+                .iter()
+                .chain(&DEMO_PROFILES)
+                .any(|known| known == profile)
+            {
+                faults.push(Fault::new(
+                    at,
+                    format!("{path} lists an unknown profile `{profile}`"),
+                ));
             }
         }
     }

@@ -21,8 +21,11 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 /// Refuses zero, which would mean no limit.
 pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
     match given.value.is_zero() {
-        true => Err(invalid_value(&given.origin, format!("the duration from {} is zero", given.origin))
-            .hint("use a duration greater than zero; timeouts cannot be disabled")),
+        true => Err(invalid_value(
+            &given.origin,
+            format!("the duration from {} is zero", given.origin),
+        )
+        .hint("use a duration greater than zero; timeouts cannot be disabled")),
         false => Ok(()),
     }
 }
@@ -31,19 +34,26 @@ pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
 pub(super) fn refuse_beyond_server(given: &Sourced<Duration>) -> Result<()> {
     match given.value.as_millis() > 0 && given.value <= LONGEST {
         true => Ok(()),
-        false => {
-            Err(invalid_value(&given.origin, format!("the timeout from {} is out of range", given.origin))
-                .hint("use a duration from 1ms to 24days"))
-        }
+        false => Err(invalid_value(
+            &given.origin,
+            format!("the timeout from {} is out of range", given.origin),
+        )
+        .hint("use a duration from 1ms to 24days")),
     }
 }
 
 pub(super) fn refuse_bad_name(what: &str, given: &str, origin: &Origin) -> Result<()> {
     if given.trim().is_empty() {
-        return Err(invalid_value(origin, format!("the {what} from {origin} is empty")));
+        return Err(invalid_value(
+            origin,
+            format!("the {what} from {origin} is empty"),
+        ));
     }
     if escape_terminal(given) != given {
-        return Err(invalid_value(origin, format!("the {what} from {origin} contains control characters")));
+        return Err(invalid_value(
+            origin,
+            format!("the {what} from {origin} contains control characters"),
+        ));
     }
     Ok(())
 }

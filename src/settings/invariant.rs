@@ -28,7 +28,8 @@ pub(super) struct InvariantFile {
 impl InvariantFile {
     /// Returns `None` if the section is incomplete or does not apply to this profile.
     pub fn of_profile(self, profile: Option<&str>) -> Option<Invariant> {
-        let named = |profiles: &Vec<String>| profiles.iter().any(|name| Some(name.as_str()) == profile);
+        let named =
+            |profiles: &Vec<String>| profiles.iter().any(|name| Some(name.as_str()) == profile);
         if !self.profiles.as_ref().is_none_or(named) {
             return None;
         }
@@ -65,12 +66,17 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             match keys.get(required).map(Spanned::get_ref) {
                 None => faults.push(Fault::new(at, format!("an invariant has no {required}"))),
                 Some(DeValue::String(text)) if text.trim().is_empty() => {
-                    faults.push(Fault::new(at, format!("an invariant's {required} is empty")));
+                    faults.push(Fault::new(
+                        at,
+                        format!("an invariant's {required} is empty"),
+                    ));
                 }
                 Some(_) => {}
             }
         }
-        let Some(DeValue::String(name)) = keys.get("name").map(Spanned::get_ref) else { continue };
+        let Some(DeValue::String(name)) = keys.get("name").map(Spanned::get_ref) else {
+            continue;
+        };
         if let Some(wrong) = bad_name(name).filter(|_| !name.trim().is_empty()) {
             faults.push(Fault::new(at, format!("invariant.name is {wrong}")));
         }

@@ -19,32 +19,48 @@ impl<'a> Lookup<'a> {
         let mut lookup = Self::without_service(string, env);
         if let Some(service) = lookup.value("service") {
             let file = lookup.value("servicefile").map(|file| file.value);
-            lookup.strings.push(service_file::read(&service, file.as_deref(), env)?);
+            lookup
+                .strings
+                .push(service_file::read(&service, file.as_deref(), env)?);
         }
         Ok(lookup)
     }
 
     /// As [`Lookup::open`], but reads no file.
     pub fn without_service(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Self {
-        Self { strings: string.cloned().into_iter().collect(), env }
+        Self {
+            strings: string.cloned().into_iter().collect(),
+            env,
+        }
     }
 
     /// An empty value counts as unset.
     pub fn value(&self, name: &str) -> Option<Sourced<String>> {
         let given = |string: &Sourced<ConnectionString>| {
-            string.value.get(name).map(|value| Sourced::new(value.to_owned(), string.origin.clone()))
+            string
+                .value
+                .get(name)
+                .map(|value| Sourced::new(value.to_owned(), string.origin.clone()))
         };
-        self.strings.iter().find_map(given).or_else(|| self.in_variable(name))
+        self.strings
+            .iter()
+            .find_map(given)
+            .or_else(|| self.in_variable(name))
     }
 
     /// The connection string or service that sets a parameter, if any.
     pub fn string_with(&self, name: &str) -> Option<&ConnectionString> {
-        self.strings.iter().map(|string| &string.value).find(|string| string.get(name).is_some())
+        self.strings
+            .iter()
+            .map(|string| &string.value)
+            .find(|string| string.get(name).is_some())
     }
 
     fn in_variable(&self, name: &str) -> Option<Sourced<String>> {
         let variable = find(name)?.variable?;
-        self.env.var(variable).map(|value| Sourced::new(value.to_owned(), Origin::Variable(variable)))
+        self.env
+            .var(variable)
+            .map(|value| Sourced::new(value.to_owned(), Origin::Variable(variable)))
     }
 
     /// Rejects unknown and unsupported parameters, whichever source they come from.
@@ -61,7 +77,9 @@ impl<'a> Lookup<'a> {
             }
         }
         for parameter in PARAMETERS {
-            let Some(given) = self.value(parameter.name) else { continue };
+            let Some(given) = self.value(parameter.name) else {
+                continue;
+            };
             let origin = &given.origin;
             match parameter.treatment {
                 Treatment::Used | Treatment::Ignored => {}
@@ -75,7 +93,8 @@ impl<'a> Lookup<'a> {
                     .hint(hint),
                 ),
                 Treatment::Refused { hint } => problems.push(
-                    Error::config(format!("{} from {origin} is not supported", parameter.name)).hint(hint),
+                    Error::config(format!("{} from {origin} is not supported", parameter.name))
+                        .hint(hint),
                 ),
             }
         }

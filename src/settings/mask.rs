@@ -37,7 +37,9 @@ impl fmt::Display for Secret {
 /// Masks likely passwords in external text, such as a command's output: everything between `://` and the last `@` of a
 /// word, and the value of any `password=`.
 pub(super) fn mask_passwords(text: &str) -> String {
-    text.split_inclusive(char::is_whitespace).map(mask_word).collect()
+    text.split_inclusive(char::is_whitespace)
+        .map(mask_word)
+        .collect()
 }
 
 fn mask_word(word: &str) -> String {
@@ -53,7 +55,10 @@ fn mask_word(word: &str) -> String {
 
 fn mask_assignment(word: &str) -> String {
     let lower = word.to_ascii_lowercase();
-    let found = ["password=", "pwd="].iter().filter_map(|key| lower.find(key).map(|at| at + key.len())).min();
+    let found = ["password=", "pwd="]
+        .iter()
+        .filter_map(|key| lower.find(key).map(|at| at + key.len()))
+        .min();
     match found {
         Some(at) => format!("{}{MASK}{}", &word[..at], trailing_space(word)),
         None => word.to_owned(),
@@ -68,7 +73,11 @@ fn trailing_space(word: &str) -> &str {
 pub(super) fn printable(text: &str, limit: usize) -> String {
     let masked = mask_passwords(text.trim());
     let shown: String = masked.chars().take(limit).collect();
-    let rest = if shown.len() < masked.len() { "…" } else { "" };
+    let rest = if shown.len() < masked.len() {
+        "…"
+    } else {
+        ""
+    };
     format!("{}{rest}", escape_terminal(&shown))
 }
 
@@ -79,8 +88,14 @@ mod tests {
     #[test]
     fn a_password_in_a_foreign_text_is_masked() {
         for (given, expected) in [
-            ("cannot use postgres://ann:s3cret@db/orders now", "cannot use postgres://***@db/orders now"),
-            ("postgres://ann:s3@cret@db/orders\nx", "postgres://***@db/orders\nx"),
+            (
+                "cannot use postgres://ann:s3cret@db/orders now",
+                "cannot use postgres://***@db/orders now",
+            ),
+            (
+                "postgres://ann:s3@cret@db/orders\nx",
+                "postgres://***@db/orders\nx",
+            ),
             ("postgres://ann:s3cret", "postgres://***"),
             ("Host=db;Password=s3cret;Database=x", "Host=db;Password=***"),
             ("postgres://db/x?password=s3cret", "postgres://***"),
@@ -99,7 +114,10 @@ mod tests {
 
     #[test]
     fn escape_sequences_are_made_visible() {
-        assert_eq!(printable("a\u{1b}[31mb\u{202e}", 80), "a\\u{1b}[31mb\\u{202e}");
+        assert_eq!(
+            printable("a\u{1b}[31mb\u{202e}", 80),
+            "a\\u{1b}[31mb\\u{202e}"
+        );
         assert_eq!(printable("abcdef", 3), "abc…");
     }
 }

@@ -62,6 +62,9 @@ impl<T> Sourced<T> {
     }
 
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Sourced<U> {
-        Sourced { value: change(self.value), origin: self.origin }
+        Sourced {
+            value: change(self.value),
+            origin: self.origin,
+        }
     }
 }

@@ -28,11 +28,19 @@ pub(super) struct Parameter {
 }
 
 const fn used(name: &'static str, variable: &'static str) -> Parameter {
-    Parameter { name, variable: Some(variable), treatment: Treatment::Used }
+    Parameter {
+        name,
+        variable: Some(variable),
+        treatment: Treatment::Used,
+    }
 }
 
 const fn ignored(name: &'static str, variable: Option<&'static str>) -> Parameter {
-    Parameter { name, variable, treatment: Treatment::Ignored }
+    Parameter {
+        name,
+        variable,
+        treatment: Treatment::Ignored,
+    }
 }
 
 const fn only(
@@ -41,16 +49,27 @@ const fn only(
     allowed: &'static [&'static str],
     hint: &'static str,
 ) -> Parameter {
-    Parameter { name, variable, treatment: Treatment::Only { allowed, hint } }
+    Parameter {
+        name,
+        variable,
+        treatment: Treatment::Only { allowed, hint },
+    }
 }
 
-const fn refused(name: &'static str, variable: Option<&'static str>, hint: &'static str) -> Parameter {
-    Parameter { name, variable, treatment: Treatment::Refused { hint } }
+const fn refused(
+    name: &'static str,
+    variable: Option<&'static str>,
+    hint: &'static str,
+) -> Parameter {
+    Parameter {
+        name,
+        variable,
+        treatment: Treatment::Refused { hint },
+    }
 }
 
 const NO_GSS: &str = "use TLS; GSSAPI is not supported";
-const NO_REVOCATION: &str =
-    "remove it; revocation lists are not checked, so the connection would be less secure than requested";
+const NO_REVOCATION: &str = "remove it; revocation lists are not checked, so the connection would be less secure than requested";
 const NO_AUTH_LIST: &str = "remove it; whizbang cannot restrict the server's authentication method";
 
 const NO_SCRAM_KEY: &str = "put the password in PGPASSWORD or ~/.pgpass";
@@ -75,7 +94,11 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
     // libpq lacks this one. It chooses among the services of a database.
-    Parameter { name: "search_path", variable: None, treatment: Treatment::Used },
+    Parameter {
+        name: "search_path",
+        variable: None,
+        treatment: Treatment::Used,
+    },
     // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an alternative.
     used("channel_binding", "PGCHANNELBINDING"),
     // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is short.
@@ -90,7 +113,12 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     ignored("sslcompression", Some("PGSSLCOMPRESSION")),
     ignored("krbsrvname", Some("PGKRBSRVNAME")),
     ignored("gsslib", Some("PGGSSLIB")),
-    only("gssencmode", Some("PGGSSENCMODE"), &["disable", "prefer"], NO_GSS),
+    only(
+        "gssencmode",
+        Some("PGGSSENCMODE"),
+        &["disable", "prefer"],
+        NO_GSS,
+    ),
     only("gssdelegation", Some("PGGSSDELEGATION"), &["0"], NO_GSS),
     only(
         "ssl_min_protocol_version",
@@ -98,7 +126,12 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         &["TLSv1", "TLSv1.1", "TLSv1.2"],
         NO_TLS_13,
     ),
-    only("sslsni", Some("PGSSLSNI"), &["1"], "remove it; the host name is always sent"),
+    only(
+        "sslsni",
+        Some("PGSSLSNI"),
+        &["1"],
+        "remove it; the host name is always sent",
+    ),
     only(
         "sslnegotiation",
         Some("PGSSLNEGOTIATION"),
@@ -117,7 +150,11 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         &["false", "off", "no", "0"],
         "remove it; whizbang doesn't use replication connections",
     ),
-    refused("sslpassword", None, "use a private key without a passphrase"),
+    refused(
+        "sslpassword",
+        None,
+        "use a private key without a passphrase",
+    ),
     refused("sslcrl", Some("PGSSLCRL"), NO_REVOCATION),
     refused("sslcrldir", Some("PGSSLCRLDIR"), NO_REVOCATION),
     refused(
@@ -125,9 +162,17 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         Some("PGSSLMAXPROTOCOLVERSION"),
         "remove it; the highest version is always used",
     ),
-    refused("requirepeer", Some("PGREQUIREPEER"), "remove it; whizbang cannot check the owner of a socket"),
+    refused(
+        "requirepeer",
+        Some("PGREQUIREPEER"),
+        "remove it; whizbang cannot check the owner of a socket",
+    ),
     refused("require_auth", Some("PGREQUIREAUTH"), NO_AUTH_LIST),
-    refused("requiressl", Some("PGREQUIRESSL"), "use sslmode=require or PGSSLMODE=require"),
+    refused(
+        "requiressl",
+        Some("PGREQUIRESSL"),
+        "use sslmode=require or PGSSLMODE=require",
+    ),
     only(
         "min_protocol_version",
         Some("PGMINPROTOCOLVERSION"),
@@ -140,7 +185,11 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         &["3.0", "3.2", "latest"],
         "remove it; whizbang uses protocol version 3.0",
     ),
-    refused("sslkeylogfile", None, "remove it; session keys are never logged"),
+    refused(
+        "sslkeylogfile",
+        None,
+        "remove it; session keys are never logged",
+    ),
     refused("scram_client_key", None, NO_SCRAM_KEY),
     refused("scram_server_key", None, NO_SCRAM_KEY),
     refused("oauth_issuer", None, NO_OAUTH),
@@ -149,7 +198,8 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     refused("oauth_scope", None, NO_OAUTH),
 ];
 
-const NO_TLS_13: &str = "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
+const NO_TLS_13: &str =
+    "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
 
 pub(super) fn find(name: &str) -> Option<&'static Parameter> {
     PARAMETERS.iter().find(|parameter| parameter.name == name)

@@ -28,9 +28,13 @@ pub(super) fn find(
 ) -> Option<Sourced<Secret>> {
     let path = path(lookup, env)?;
     let shown = env.display(&path);
-    let Ok(metadata) = std::fs::metadata(&path) else { return None };
+    let Ok(metadata) = std::fs::metadata(&path) else {
+        return None;
+    };
     if !metadata.is_file() {
-        notes.push(format!("the password file {shown} is ignored because it is not a regular file"));
+        notes.push(format!(
+            "the password file {shown} is ignored because it is not a regular file"
+        ));
         return None;
     }
     if is_open_to_others(&metadata) {
@@ -47,8 +51,12 @@ pub(super) fn find(
         }
     };
     // A line in another encoding does not spoil the others.
-    let lines = bytes.split(|byte| *byte == b'\n').filter_map(|line| std::str::from_utf8(line).ok());
-    let password = lines.filter_map(|line| password_of(line.trim_end_matches('\r'), login)).next()?;
+    let lines = bytes
+        .split(|byte| *byte == b'\n')
+        .filter_map(|line| std::str::from_utf8(line).ok());
+    let password = lines
+        .filter_map(|line| password_of(line.trim_end_matches('\r'), login))
+        .next()?;
     Some(Sourced::new(Secret::new(password), Origin::File(shown)))
 }
 
@@ -66,7 +74,11 @@ fn default_path(env: &Env) -> Option<PathBuf> {
 
 #[cfg(not(unix))]
 fn default_path(env: &Env) -> Option<PathBuf> {
-    Some(Path::new(env.var("APPDATA")?).join("postgresql").join("pgpass.conf"))
+    Some(
+        Path::new(env.var("APPDATA")?)
+            .join("postgresql")
+            .join("pgpass.conf"),
+    )
 }
 
 #[cfg(unix)]
@@ -86,7 +98,12 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
         return None;
     }
     let mut rest = line;
-    for expected in [&host_of(login.host), &login.port.to_string(), login.database, login.user] {
+    for expected in [
+        &host_of(login.host),
+        &login.port.to_string(),
+        login.database,
+        login.user,
+    ] {
         let (field, after) = split_field(rest)?;
         if field != "*" && unescape(field) != *expected {
             return None;
@@ -142,7 +159,15 @@ mod tests {
     use super::*;
 
     fn look(line: &str, host: &Host) -> Option<String> {
-        password_of(line, &Login { host, port: 5433, database: "or:ders", user: r"a\nn" })
+        password_of(
+            line,
+            &Login {
+                host,
+                port: 5433,
+                database: "or:ders",
+                user: r"a\nn",
+            },
+        )
     }
 
     #[test]

@@ -41,7 +41,10 @@ impl Problems {
         let first = self.0.into_iter().next()?;
         Some(match count {
             1 => first,
-            _ => first.hint(format!("run {} to see all {count} problems", command!("config check"))),
+            _ => first.hint(format!(
+                "run {} to see all {count} problems",
+                command!("config check")
+            )),
         })
     }
 }

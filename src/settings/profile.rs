@@ -58,7 +58,10 @@ pub(super) fn select(
     match problems.keep(choose(flags, env, configuration))? {
         SourceChoice::Url(url) => {
             let url = problems.keep(parse(url))?;
-            Some(SelectedSource { url: Some(url), ..SelectedSource::default() })
+            Some(SelectedSource {
+                url: Some(url),
+                ..SelectedSource::default()
+            })
         }
         SourceChoice::Profile(name) => {
             let demo = match is_demo(&name.value) {
@@ -67,17 +70,27 @@ pub(super) fn select(
             };
             let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
             let url = problems.keep(profile.url(env))?;
-            Some(SelectedSource { url: Some(url), profile: Some(profile), demo })
+            Some(SelectedSource {
+                url: Some(url),
+                profile: Some(profile),
+                demo,
+            })
         }
         SourceChoice::Neither => Some(SelectedSource::default()),
     }
 }
 
-fn choose(flags: &SettingsFlags, env: &Env, configuration: Option<&Configuration>) -> Result<SourceChoice> {
+fn choose(
+    flags: &SettingsFlags,
+    env: &Env,
+    configuration: Option<&Configuration>,
+) -> Result<SourceChoice> {
     if let Some(choice) = named(flags, env)? {
         return Ok(choice);
     }
-    if let Some(name) = configuration.and_then(|configuration| configuration.default_profile.clone()) {
+    if let Some(name) =
+        configuration.and_then(|configuration| configuration.default_profile.clone())
+    {
         return Ok(SourceChoice::Profile(name));
     }
     Ok(variable(env, "DATABASE_URL").map_or(SourceChoice::Neither, SourceChoice::Url))
@@ -87,19 +100,32 @@ fn choose(flags: &SettingsFlags, env: &Env, configuration: Option<&Configuration
 fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     match (&flags.database_url, &flags.profile) {
         (Some(_), Some(_)) => {
-            return Err(Error::usage("--database-url and --profile cannot be used together"));
+            return Err(Error::usage(
+                "--database-url and --profile cannot be used together",
+            ));
         }
         (Some(url), None) => {
-            return Ok(Some(SourceChoice::Url(Sourced::new(url.clone(), Origin::Flag("--database-url")))));
+            return Ok(Some(SourceChoice::Url(Sourced::new(
+                url.clone(),
+                Origin::Flag("--database-url"),
+            ))));
         }
         (None, Some(name)) => {
-            return Ok(Some(SourceChoice::Profile(Sourced::new(name.clone(), Origin::Flag("--profile")))));
+            return Ok(Some(SourceChoice::Profile(Sourced::new(
+                name.clone(),
+                Origin::Flag("--profile"),
+            ))));
         }
         (None, None) => {}
     }
-    match (variable(env, "WHIZBANG_DATABASE_URL"), variable(env, "WHIZBANG_PROFILE")) {
-        (Some(_), Some(_)) => Err(Error::config("WHIZBANG_DATABASE_URL and WHIZBANG_PROFILE are both set")
-            .hint("unset one of them, or pass --profile or --database-url")),
+    match (
+        variable(env, "WHIZBANG_DATABASE_URL"),
+        variable(env, "WHIZBANG_PROFILE"),
+    ) {
+        (Some(_), Some(_)) => Err(Error::config(
+            "WHIZBANG_DATABASE_URL and WHIZBANG_PROFILE are both set",
+        )
+        .hint("unset one of them, or pass --profile or --database-url")),
         (Some(url), None) => Ok(Some(SourceChoice::Url(url))),
         (None, Some(name)) => Ok(Some(SourceChoice::Profile(name))),
         (None, None) => Ok(None),
@@ -107,7 +133,8 @@ fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
 }
 
 fn variable(env: &Env, name: &'static str) -> Option<Sourced<String>> {
-    env.var(name).map(|value| Sourced::new(value.to_owned(), Origin::Variable(name)))
+    env.var(name)
+        .map(|value| Sourced::new(value.to_owned(), Origin::Variable(name)))
 }
 
 fn parse(text: Sourced<String>) -> Result<Sourced<ConnectionString>> {
@@ -125,8 +152,15 @@ fn find(
     let shown = configuration.shown.clone();
     match (configuration.profiles.get(&name.value), shown) {
         (Some(profile), Some(file)) => {
-            let origin = Origin::Profile { name: name.value.clone(), file };
-            Some(Profile { name, origin, file: profile.clone() })
+            let origin = Origin::Profile {
+                name: name.value.clone(),
+                file,
+            };
+            Some(Profile {
+                name,
+                origin,
+                file: profile.clone(),
+            })
         }
         (_, shown) => {
             problems.push(unknown(&name, configuration, shown, env));
@@ -135,16 +169,30 @@ fn find(
     }
 }
 
-fn unknown(name: &Sourced<String>, configuration: &Configuration, shown: Option<String>, env: &Env) -> Error {
-    let error = Error::config(format!("unknown profile `{}` (from {})", name.value, name.origin));
+fn unknown(
+    name: &Sourced<String>,
+    configuration: &Configuration,
+    shown: Option<String>,
+    env: &Env,
+) -> Error {
+    let error = Error::config(format!(
+        "unknown profile `{}` (from {})",
+        name.value, name.origin
+    ));
     match shown {
-        Some(file) if configuration.profiles.is_empty() => error.hint(format!("add a profile to {file}")),
+        Some(file) if configuration.profiles.is_empty() => {
+            error.hint(format!("add a profile to {file}"))
+        }
         Some(file) => {
             let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
             error.hint(format!("use one of {} from {file}", names.join(", ")))
         }
         None => match file::config_path(env) {
-            Some(path) => error.hint(format!("add [profile.{}] to {}", name.value, env.display(&path))),
+            Some(path) => error.hint(format!(
+                "add [profile.{}] to {}",
+                name.value,
+                env.display(&path)
+            )),
             None => error.hint("set WHIZBANG_CONFIG to a configuration file"),
         },
     }
@@ -154,8 +202,10 @@ fn unknown(name: &Sourced<String>, configuration: &Configuration, shown: Option<
 fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
     let configuration = file::load_demo(env, problems)?;
     if configuration.is_none() {
-        problems
-            .push(Error::config("the demo is not running").hint(format!("run {}", command!("demo start"))));
+        problems.push(
+            Error::config("the demo is not running")
+                .hint(format!("run {}", command!("demo start"))),
+        );
     }
     configuration
 }
@@ -164,24 +214,38 @@ impl Profile {
     pub fn url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
         let text = match (&self.file.url, &self.file.url_command, &self.file.url_from) {
             (Some(url), ..) => url.clone(),
-            (_, Some(command), _) => self.command("url_command", command, env).output()?.reveal().to_owned(),
+            (_, Some(command), _) => self
+                .command("url_command", command, env)
+                .output()?
+                .reveal()
+                .to_owned(),
             (.., Some(source)) => source.read(&self.origin, env)?,
             _ => return Err(Error::config(format!("{} has no url", self.origin))),
         };
         let mut url = parse(Sourced::new(text, self.origin.clone()))?;
-        self.file.user.iter().for_each(|user| url.value.set_user(user));
+        self.file
+            .user
+            .iter()
+            .for_each(|user| url.value.set_user(user));
         Ok(url)
     }
 
     /// Adds the profile's `password_command`, which overrides every other source of a password.
     pub fn complete(&self, target: ConnectTarget, env: &Env) -> ConnectTarget {
         match &self.file.password_command {
-            Some(command) => target.with_password_command(self.command("password_command", command, env)),
+            Some(command) => {
+                target.with_password_command(self.command("password_command", command, env))
+            }
             None => target,
         }
     }
 
     fn command(&self, key: &'static str, command: &str, env: &Env) -> SecretCommand {
-        SecretCommand { key, command: command.to_owned(), origin: self.origin.clone(), env: env.clone() }
+        SecretCommand {
+            key,
+            command: command.to_owned(),
+            origin: self.origin.clone(),
+            env: env.clone(),
+        }
     }
 }

@@ -82,12 +82,16 @@ impl Settings {
 
     /// Whether the profile's environment is `production` or an alias of it, ignoring case.
     pub fn is_production(&self) -> bool {
-        self.environment.as_ref().is_some_and(|environment| is_production(&environment.value))
+        self.environment
+            .as_ref()
+            .is_some_and(|environment| is_production(&environment.value))
     }
 
     /// The profile's environment, normalised by [`environment_name`].
     pub fn environment_name(&self) -> Option<String> {
-        self.environment.as_ref().map(|environment| environment_name(&environment.value))
+        self.environment
+            .as_ref()
+            .map(|environment| environment_name(&environment.value))
     }
 }
 
@@ -98,17 +102,27 @@ fn sagas(written: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Defi
         (Some(names), Some(profile)) => names.iter().any(|name| name == profile),
         (Some(_), None) => false,
     };
-    written.into_iter().filter(|(_, file)| holds(file)).map(|(name, file)| file.definition(name)).collect()
+    written
+        .into_iter()
+        .filter(|(_, file)| holds(file))
+        .map(|(name, file)| file.definition(name))
+        .collect()
 }
 
 /// Normalises an environment for use in rules: lower case, with aliases mapped to `production`.
 pub fn environment_name(environment: &str) -> String {
-    if is_production(environment) { "production".to_owned() } else { environment.to_lowercase() }
+    if is_production(environment) {
+        "production".to_owned()
+    } else {
+        environment.to_lowercase()
+    }
 }
 
 /// Accepts common aliases, so that an abbreviation does not bypass the production prompt.
 fn is_production(environment: &str) -> bool {
-    ["production", "prod", "prd", "live"].iter().any(|name| environment.eq_ignore_ascii_case(name))
+    ["production", "prod", "prd", "live"]
+        .iter()
+        .any(|name| environment.eq_ignore_ascii_case(name))
 }
 
 /// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a variable may be left
@@ -117,7 +131,10 @@ fn overridden_production_profile(
     configuration: &Configuration,
     selected: &SelectedSource,
 ) -> Option<Sourced<String>> {
-    let url = selected.url.as_ref().filter(|_| selected.profile.is_none())?;
+    let url = selected
+        .url
+        .as_ref()
+        .filter(|_| selected.profile.is_none())?;
     let name = &configuration.default_profile.as_ref()?.value;
     let environment = configuration.profiles.get(name)?.environment.as_deref()?;
     let wanted = matches!(url.origin, Origin::Variable(_)) && is_production(environment);
@@ -139,23 +156,40 @@ pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
 }
 
 /// Like [`resolve()`], but collects as many problems as it can.
-pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) -> Option<Settings> {
+pub(super) fn gather(
+    flags: &SettingsFlags,
+    env: &Env,
+    problems: &mut Problems,
+) -> Option<Settings> {
     let demo = demo::is_asked_for(flags, env);
     // Variables meant for other databases must not break the demo.
-    let env = &if demo { env.clone().without(demo::is_of_another_database) } else { env.clone() };
+    let env = &if demo {
+        env.clone().without(demo::is_of_another_database)
+    } else {
+        env.clone()
+    };
     // HOME is a path, so it need not be UTF-8.
     let texts = VARIABLES.iter().filter(|variable| variable.name != "HOME");
     for variable in texts.filter(|variable| env.is_garbled(variable.name)) {
-        problems.push(Error::config(format!("{} is not valid UTF-8", variable.name)));
+        problems.push(Error::config(format!(
+            "{} is not valid UTF-8",
+            variable.name
+        )));
     }
     let mut of_file = Problems::default();
-    let configuration = if demo { Some(Configuration::default()) } else { file::load(env, &mut of_file) };
+    let configuration = if demo {
+        Some(Configuration::default())
+    } else {
+        file::load(env, &mut of_file)
+    };
     let mut left_out = None;
     // During an outage, a typo in the file must not block a connection that does not need the file.
     if profile::needs_configuration(flags, env) {
         problems.append(of_file);
     } else {
-        left_out = of_file.into_first().map(|fault| Arc::from(fault.with_causes()));
+        left_out = of_file
+            .into_first()
+            .map(|fault| Arc::from(fault.with_causes()));
     }
     let selected = profile::select(flags, env, configuration.as_ref(), problems);
     // Without the requested profile or URL, we would resolve the wrong target.
@@ -164,14 +198,22 @@ pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) 
         true => problems.keep(Lookup::open(selected.url.as_ref(), env)),
         false => None,
     };
-    let target = lookup.as_ref().and_then(|lookup| target::resolve(lookup, env, problems));
+    let target = lookup
+        .as_ref()
+        .and_then(|lookup| target::resolve(lookup, env, problems));
     let target = match &selected.profile {
         Some(profile) => target.map(|target| profile.complete(target, env)),
         None => target,
     };
     let lookup = lookup.unwrap_or_else(|| Lookup::without_service(selected.url.as_ref(), env));
     let configuration = selected.demo.take().or(configuration);
-    let inputs = Inputs { flags, env, selected, lookup, left_out };
+    let inputs = Inputs {
+        flags,
+        env,
+        selected,
+        lookup,
+        left_out,
+    };
     inputs.assemble(target, configuration.unwrap_or_default(), problems)
 }
 
@@ -182,7 +224,10 @@ fn invariants(
     profile: Option<&Profile>,
 ) -> Sourced<Vec<Invariant>> {
     let profile = profile.map(|profile| profile.name.value.as_str());
-    let holding = written.into_iter().filter_map(|section| section.of_profile(profile)).collect();
+    let holding = written
+        .into_iter()
+        .filter_map(|section| section.of_profile(profile))
+        .collect();
     Sourced::new(holding, shown.map_or(Origin::Default, Origin::File))
 }
 
@@ -194,10 +239,14 @@ pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration
     match given.value.trim().parse::<i64>() {
         // libpq would wait forever here. We always use a timeout.
         Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
-        Ok(seconds) => Ok(Sourced::new(Duration::from_secs(seconds.unsigned_abs()), given.origin)),
-        Err(_) => {
-            Err(Error::config(format!("connect_timeout from {} is not a number of seconds", given.origin)))
-        }
+        Ok(seconds) => Ok(Sourced::new(
+            Duration::from_secs(seconds.unsigned_abs()),
+            given.origin,
+        )),
+        Err(_) => Err(Error::config(format!(
+            "connect_timeout from {} is not a number of seconds",
+            given.origin
+        ))),
     }
 }
 
@@ -222,7 +271,12 @@ impl Inputs<'_> {
             "--statement-timeout",
             self.flags.statement_timeout,
             "WHIZBANG_STATEMENT_TIMEOUT",
-            profile.and_then(|found| Some(Sourced::new(found.file.statement_timeout?, in_profile(found)))),
+            profile.and_then(|found| {
+                Some(Sourced::new(
+                    found.file.statement_timeout?,
+                    in_profile(found),
+                ))
+            }),
             STATEMENT_TIMEOUT,
         ));
         let lock_timeout = problems.keep(self.server_limit(
@@ -233,7 +287,8 @@ impl Inputs<'_> {
             LOCK_TIMEOUT,
         ));
         let connect_timeout = problems.keep(self.connect_timeout());
-        let timeout = problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
+        let timeout =
+            problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
         let schemas = problems.keep(self.schemas());
         let partial_view = problems.keep(self.partial_view());
         let library_sagas =
@@ -244,12 +299,23 @@ impl Inputs<'_> {
         Some(Settings {
             target: target?,
             profile: profile.map(|found| found.name.clone()),
-            environment: profile
-                .and_then(|found| Some(Sourced::new(found.file.environment.clone()?, in_profile(found)))),
-            overridden_production_profile: overridden_production_profile(&configuration, &self.selected),
+            environment: profile.and_then(|found| {
+                Some(Sourced::new(
+                    found.file.environment.clone()?,
+                    in_profile(found),
+                ))
+            }),
+            overridden_production_profile: overridden_production_profile(
+                &configuration,
+                &self.selected,
+            ),
             schemas: schemas?,
-            trace_url: profile
-                .and_then(|found| Some(Sourced::new(found.file.trace_url.clone()?, in_profile(found)))),
+            trace_url: profile.and_then(|found| {
+                Some(Sourced::new(
+                    found.file.trace_url.clone()?,
+                    in_profile(found),
+                ))
+            }),
             partial_view: partial_view?,
             library_sagas: library_sagas?,
             statement_timeout: statement_timeout?,
@@ -265,14 +331,22 @@ impl Inputs<'_> {
                 profile,
             )),
             sagas: self.of_file(Sourced::new(
-                sagas(configuration.sagas, profile.map(|found| found.name.value.as_str())),
+                sagas(
+                    configuration.sagas,
+                    profile.map(|found| found.name.value.as_str()),
+                ),
                 configuration.shown.map_or(Origin::Default, Origin::File),
             )),
             retention_items: self.of_file(configuration.retention_items),
-            redact_keys: self
-                .of_file(configuration.redact_keys.unwrap_or_else(|| Sourced::default(Vec::new()))),
+            redact_keys: self.of_file(
+                configuration
+                    .redact_keys
+                    .unwrap_or_else(|| Sourced::default(Vec::new())),
+            ),
             judge: self.of_file(Arc::new(
-                configuration.classification.judge(profile.map(|found| found.name.value.as_str())),
+                configuration
+                    .classification
+                    .judge(profile.map(|found| found.name.value.as_str())),
             )),
             left_out: self.left_out.clone(),
         })
@@ -291,7 +365,9 @@ impl Inputs<'_> {
         let found = match given {
             Some(given) => Sourced::new(given, Origin::Flag(flag)),
             None => match self.env.var(variable) {
-                Some(text) => Sourced::new(input::duration(variable, text)?, Origin::Variable(variable)),
+                Some(text) => {
+                    Sourced::new(input::duration(variable, text)?, Origin::Variable(variable))
+                }
                 None => return Ok(None),
             },
         };
@@ -307,15 +383,20 @@ impl Inputs<'_> {
         profile: Option<Sourced<Duration>>,
         default: Duration,
     ) -> Result<Sourced<Duration>> {
-        let limit =
-            self.duration(flag, given, variable)?.or(profile).unwrap_or_else(|| Sourced::default(default));
+        let limit = self
+            .duration(flag, given, variable)?
+            .or(profile)
+            .unwrap_or_else(|| Sourced::default(default));
         input::refuse_beyond_server(&limit)?;
         Ok(limit)
     }
 
     fn connect_timeout(&self) -> Result<Sourced<Duration>> {
-        let own =
-            self.duration("--connect-timeout", self.flags.connect_timeout, "WHIZBANG_CONNECT_TIMEOUT")?;
+        let own = self.duration(
+            "--connect-timeout",
+            self.flags.connect_timeout,
+            "WHIZBANG_CONNECT_TIMEOUT",
+        )?;
         own.map_or_else(|| connect_timeout_of(&self.lookup), Ok)
     }
 
@@ -323,7 +404,9 @@ impl Inputs<'_> {
         let flags = self.flags;
         if flags.all_schemas {
             if !flags.schemas.is_empty() {
-                return Err(Error::usage("--schema and --all-schemas cannot be used together"));
+                return Err(Error::usage(
+                    "--schema and --all-schemas cannot be used together",
+                ));
             }
             return Ok(Sourced::new(Scope::All, Origin::Flag("--all-schemas")));
         }
@@ -342,14 +425,21 @@ impl Inputs<'_> {
             .pop()
             .map(|schema| Sourced::new(schema, Origin::Flag("--schema")))
             .or_else(|| {
-                self.env
-                    .var("WHIZBANG_SCHEMA")
-                    .map(|schema| Sourced::new(schema.to_owned(), Origin::Variable("WHIZBANG_SCHEMA")))
+                self.env.var("WHIZBANG_SCHEMA").map(|schema| {
+                    Sourced::new(schema.to_owned(), Origin::Variable("WHIZBANG_SCHEMA"))
+                })
             })
             .or_else(|| {
-                profile.and_then(|found| Some(Sourced::new(found.file.schema.clone()?, found.origin.clone())))
+                profile.and_then(|found| {
+                    Some(Sourced::new(
+                        found.file.schema.clone()?,
+                        found.origin.clone(),
+                    ))
+                })
             });
-        let Some(one) = one else { return Ok(Sourced::default(Scope::Only)) };
+        let Some(one) = one else {
+            return Ok(Sourced::default(Scope::Only));
+        };
         input::refuse_bad_name("schema", &one.value, &one.origin)?;
         Ok(one.map(Scope::one))
     }
@@ -367,14 +457,20 @@ impl Inputs<'_> {
         key: fn(&ProfileFile) -> Option<bool>,
         default: bool,
     ) -> Result<Sourced<bool>> {
-        let in_profile = |found: &Profile| Some(Sourced::new(key(&found.file)?, found.origin.clone()));
+        let in_profile =
+            |found: &Profile| Some(Sourced::new(key(&found.file)?, found.origin.clone()));
         match self.env.var(variable) {
             Some("1" | "true") => Ok(Sourced::new(true, Origin::Variable(variable))),
             Some("0" | "false") => Ok(Sourced::new(false, Origin::Variable(variable))),
-            Some(_) => Err(Error::config(format!("{variable} must be 1, 0, true or false"))),
-            None => {
-                Ok(self.selected.profile.as_ref().and_then(in_profile).unwrap_or(Sourced::default(default)))
-            }
+            Some(_) => Err(Error::config(format!(
+                "{variable} must be 1, 0, true or false"
+            ))),
+            None => Ok(self
+                .selected
+                .profile
+                .as_ref()
+                .and_then(in_profile)
+                .unwrap_or(Sourced::default(default))),
         }
     }
 
@@ -389,10 +485,18 @@ impl Inputs<'_> {
     }
 
     fn text(&self, variable: &'static str) -> Result<Option<Sourced<String>>> {
-        let Some(text) = self.env.var(variable).map(str::trim).filter(|text| !text.is_empty()) else {
+        let Some(text) = self
+            .env
+            .var(variable)
+            .map(str::trim)
+            .filter(|text| !text.is_empty())
+        else {
             return Ok(None);
         };
         input::refuse_bad_name("text", text, &Origin::Variable(variable))?;
-        Ok(Some(Sourced::new(text.to_owned(), Origin::Variable(variable))))
+        Ok(Some(Sourced::new(
+            text.to_owned(),
+            Origin::Variable(variable),
+        )))
     }
 }

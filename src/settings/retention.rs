@@ -18,10 +18,14 @@ pub(super) struct RetentionFile {
 fn items<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let items = humantime::parse_duration(&text).map_err(|cause| {
-        serde::de::Error::custom(format!("invalid duration ({cause}); use a value such as 180d"))
+        serde::de::Error::custom(format!(
+            "invalid duration ({cause}); use a value such as 180d"
+        ))
     })?;
     if items < LEAST_RETENTION {
-        return Err(serde::de::Error::custom("must be at least a day, the minimum retention for saved rows"));
+        return Err(serde::de::Error::custom(
+            "must be at least a day, the minimum retention for saved rows",
+        ));
     }
     Ok(Some(items))
 }

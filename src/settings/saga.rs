@@ -66,17 +66,28 @@ struct CallFile {
 }
 
 fn messages<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Messages>, D::Error> {
-    String::deserialize(deserializer)?.parse().map(Some).map_err(serde::de::Error::custom)
+    String::deserialize(deserializer)?
+        .parse()
+        .map(Some)
+        .map_err(serde::de::Error::custom)
 }
 
 fn policy<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<RepairPolicy>, D::Error> {
-    String::deserialize(deserializer)?.parse().map(Some).map_err(serde::de::Error::custom)
+    String::deserialize(deserializer)?
+        .parse()
+        .map(Some)
+        .map_err(serde::de::Error::custom)
 }
 
 impl SagaFile {
     /// Builds the definition. Call this only after [`problems`] has found nothing.
     pub(super) fn definition(self, name: String) -> Definition {
-        let probe = |(name, file): (String, CallFile)| Some(Probe { name, call: file.call()? });
+        let probe = |(name, file): (String, CallFile)| {
+            Some(Probe {
+                name,
+                call: file.call()?,
+            })
+        };
         let mapping = match self.query {
             None => Definition::of_library(name),
             Some(query) => Definition {
@@ -114,25 +125,42 @@ impl CallFile {
             (None, Some(command)) => Callee::Command(command),
             (None, None) => return None,
         };
-        Some(Call { what, timeout: self.timeout.unwrap_or(CALL_TIMEOUT) })
+        Some(Call {
+            what,
+            timeout: self.timeout.unwrap_or(CALL_TIMEOUT),
+        })
     }
 
     /// Validates the call. `changes` means that it has side effects and therefore needs the repair key.
     fn problem(&self, changes: bool) -> Option<String> {
-        let has =
-            |place: &str| self.command.iter().flatten().skip(1).any(|argument| argument.contains(place));
+        let has = |place: &str| {
+            self.command
+                .iter()
+                .flatten()
+                .skip(1)
+                .any(|argument| argument.contains(place))
+        };
         match (&self.sql, &self.command) {
-            (Some(_), Some(_)) => return Some("has both sql and command; only one is allowed".to_owned()),
+            (Some(_), Some(_)) => {
+                return Some("has both sql and command; only one is allowed".to_owned());
+            }
             (None, None) => return Some("has neither sql nor command".to_owned()),
-            (Some(sql), None) if sql.trim().is_empty() => return Some("has an empty sql value".to_owned()),
+            (Some(sql), None) if sql.trim().is_empty() => {
+                return Some("has an empty sql value".to_owned());
+            }
             (Some(sql), None) if !sql.contains("$1") => {
                 return Some("has sql that doesn't use $1 (the saga id)".to_owned());
             }
             (Some(_), None) => return None,
             (None, Some(command)) => {
                 let program = command.first().map_or("", String::as_str);
-                if program.trim().is_empty() || program.contains(SAGA_ID) || program.contains(REPAIR_KEY) {
-                    return Some("has a command that does not start with a program name".to_owned());
+                if program.trim().is_empty()
+                    || program.contains(SAGA_ID)
+                    || program.contains(REPAIR_KEY)
+                {
+                    return Some(
+                        "has a command that does not start with a program name".to_owned(),
+                    );
                 }
             }
         }
@@ -141,10 +169,12 @@ impl CallFile {
         }
         match (changes, has(REPAIR_KEY)) {
             // Without the key, the receiver cannot tell a retry from a second repair.
-            (true, false) => Some(format!("has a command without {REPAIR_KEY} in its arguments")),
-            (false, true) => {
-                Some(format!("has {REPAIR_KEY} in its arguments, which is not available to probes"))
-            }
+            (true, false) => Some(format!(
+                "has a command without {REPAIR_KEY} in its arguments"
+            )),
+            (false, true) => Some(format!(
+                "has {REPAIR_KEY} in its arguments, which is not available to probes"
+            )),
             _ => None,
         }
     }
@@ -156,7 +186,10 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
         let (at, path) = (name.span().start, format!("saga.{}", name.get_ref()));
         let plain = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.get_ref().is_empty() || !name.get_ref().chars().all(plain) {
-            faults.push(Fault::new(at, "a saga name can only contain letters, digits, `-`, `_` and `.`"));
+            faults.push(Fault::new(
+                at,
+                "a saga name can only contain letters, digits, `-`, `_` and `.`",
+            ));
         }
         let DeValue::Table(keys) = saga.get_ref() else {
             faults.push(wrong_type(at, &path, saga.get_ref(), "a table"));
@@ -182,12 +215,22 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
             let wrong = section_problems(&file, profiles);
-            faults.extend(wrong.into_iter().map(|wrong| Fault::new(at, format!("{path} {wrong}"))));
+            faults.extend(
+                wrong
+                    .into_iter()
+                    .map(|wrong| Fault::new(at, format!("{path} {wrong}"))),
+            );
         }
     }
 }
 
-fn call_problems(at: usize, call: &Spanned<DeValue<'_>>, path: &str, changes: bool, faults: &mut Vec<Fault>) {
+fn call_problems(
+    at: usize,
+    call: &Spanned<DeValue<'_>>,
+    path: &str,
+    changes: bool,
+    faults: &mut Vec<Fault>,
+) {
     let DeValue::Table(keys) = call.get_ref() else {
         faults.push(wrong_type(at, path, call.get_ref(), "a table"));
         return;
@@ -206,16 +249,32 @@ fn call_problems(at: usize, call: &Spanned<DeValue<'_>>, path: &str, changes: bo
 fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     let mut wrong = Vec::new();
     // Without a query, the section extends one of the library's sagas, whose states and messages are fixed.
-    let states =
-        [&file.terminal, &file.succeeded, &file.compensating, &file.compensation_failed, &file.dead_end];
+    let states = [
+        &file.terminal,
+        &file.succeeded,
+        &file.compensating,
+        &file.compensation_failed,
+        &file.dead_end,
+    ];
     let has_mapping = file.messages.is_some() || states.iter().any(|states| !states.is_empty());
-    if file.query.as_deref().map_or(has_mapping, |query| query.trim().is_empty()) {
+    if file
+        .query
+        .as_deref()
+        .map_or(has_mapping, |query| query.trim().is_empty())
+    {
         wrong.push("has no query".to_owned());
     }
-    let contained =
-        |states: &[String], others: &[String]| states.iter().find(|state| others.contains(state)).cloned();
-    if let Some(state) = file.succeeded.iter().find(|state| !file.terminal.contains(state)) {
-        wrong.push(format!("has the state `{state}` in succeeded, but not in terminal"));
+    let contained = |states: &[String], others: &[String]| {
+        states.iter().find(|state| others.contains(state)).cloned()
+    };
+    if let Some(state) = file
+        .succeeded
+        .iter()
+        .find(|state| !file.terminal.contains(state))
+    {
+        wrong.push(format!(
+            "has the state `{state}` in succeeded, but not in terminal"
+        ));
     }
     for (name, states) in [
         ("compensating", &file.compensating),
@@ -223,13 +282,21 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
         ("dead_end", &file.dead_end),
     ] {
         if let Some(state) = contained(states, &file.terminal) {
-            wrong.push(format!("has the state `{state}` in both terminal and {name}"));
+            wrong.push(format!(
+                "has the state `{state}` in both terminal and {name}"
+            ));
         }
     }
     if let Some(state) = contained(&file.compensating, &file.compensation_failed) {
-        wrong.push(format!("has the state `{state}` in both compensating and compensation_failed"));
+        wrong.push(format!(
+            "has the state `{state}` in both compensating and compensation_failed"
+        ));
     }
-    if file.steps.as_deref().is_some_and(|steps| !steps.contains("$1")) {
+    if file
+        .steps
+        .as_deref()
+        .is_some_and(|steps| !steps.contains("$1"))
+    {
         wrong.push("has a steps query that doesn't use $1 (the saga id)".to_owned());
     }
     if file.steps.is_none() && !file.expected_steps.is_empty() {
@@ -237,7 +304,9 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     }
     let unknown = |name: &&String| !profiles.contains(&name.as_str());
     if let Some(name) = file.profiles.iter().flatten().find(unknown) {
-        wrong.push(format!("refers to the profile `{name}`, which does not exist"));
+        wrong.push(format!(
+            "refers to the profile `{name}`, which does not exist"
+        ));
     }
     wrong
 }

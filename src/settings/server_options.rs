@@ -11,19 +11,29 @@ use crate::error::{Error, Result};
 pub(super) type ServerOptions = Vec<(String, String)>;
 
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<ServerOptions>>> {
-    let Some(given) = lookup.value("options") else { return Ok(None) };
+    let Some(given) = lookup.value("options") else {
+        return Ok(None);
+    };
     // sqlx always adds PGOPTIONS, so the URL's options cannot replace them as they do in libpq.
-    if env.var("PGOPTIONS").is_some_and(|other| other != given.value) {
-        return Err(Error::config(format!("options from {} and PGOPTIONS differ", given.origin))
-            .hint("unset PGOPTIONS, or remove the options from the URL"));
+    if env
+        .var("PGOPTIONS")
+        .is_some_and(|other| other != given.value)
+    {
+        return Err(Error::config(format!(
+            "options from {} and PGOPTIONS differ",
+            given.origin
+        ))
+        .hint("unset PGOPTIONS, or remove the options from the URL"));
     }
     let options = parse(&given.value).ok_or_else(|| invalid_options(&given.origin))?;
     Ok(Some(Sourced::new(options, given.origin)))
 }
 
 fn invalid_options(origin: &Origin) -> Error {
-    Error::config(format!("options from {origin} are not valid session settings"))
-        .hint("write each as `-c name=value` or `--name=value`")
+    Error::config(format!(
+        "options from {origin} are not valid session settings"
+    ))
+    .hint("write each as `-c name=value` or `--name=value`")
 }
 
 fn parse(text: &str) -> Option<ServerOptions> {
@@ -73,8 +83,14 @@ mod tests {
         let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
         for (text, expected) in [
             ("-c geqo=off", Some(vec![pair("geqo", "off")])),
-            ("-cgeqo=off  --work-mem=8MB", Some(vec![pair("geqo", "off"), pair("work_mem", "8MB")])),
-            (r"-c search_path=a,\ b", Some(vec![pair("search_path", "a, b")])),
+            (
+                "-cgeqo=off  --work-mem=8MB",
+                Some(vec![pair("geqo", "off"), pair("work_mem", "8MB")]),
+            ),
+            (
+                r"-c search_path=a,\ b",
+                Some(vec![pair("search_path", "a, b")]),
+            ),
             (r"-c x.y=a\\b", Some(vec![pair("x.y", r"a\b")])),
             ("", Some(vec![])),
             ("-c x.y=a\\\tb", None),

@@ -77,12 +77,19 @@ impl WantedServer {
         let Some(given) = lookup.value("target_session_attrs") else {
             return Ok(Sourced::default(Self::Any));
         };
-        match Self::ALL.into_iter().find(|wanted| wanted.name() == given.value) {
+        match Self::ALL
+            .into_iter()
+            .find(|wanted| wanted.name() == given.value)
+        {
             Some(wanted) => Ok(Sourced::new(wanted, given.origin)),
-            None => {
-                Err(Error::config(format!("target_session_attrs from {} has an invalid value", given.origin))
-                    .hint(format!("use one of {}", Self::ALL.map(Self::name).join(", "))))
-            }
+            None => Err(Error::config(format!(
+                "target_session_attrs from {} has an invalid value",
+                given.origin
+            ))
+            .hint(format!(
+                "use one of {}",
+                Self::ALL.map(Self::name).join(", ")
+            ))),
         }
     }
 }
@@ -95,12 +102,17 @@ impl fmt::Display for WantedServer {
 
 /// Whether the servers are tried in random order (`load_balance_hosts`).
 pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
-    let Some(given) = lookup.value("load_balance_hosts") else { return Ok(Sourced::default(false)) };
+    let Some(given) = lookup.value("load_balance_hosts") else {
+        return Ok(Sourced::default(false));
+    };
     match given.value.as_str() {
         "random" => Ok(Sourced::new(true, given.origin)),
         "disable" => Ok(Sourced::new(false, given.origin)),
-        _ => Err(Error::config(format!("load_balance_hosts from {} has an invalid value", given.origin))
-            .hint("use disable or random")),
+        _ => Err(Error::config(format!(
+            "load_balance_hosts from {} has an invalid value",
+            given.origin
+        ))
+        .hint("use disable or random")),
     }
 }
 
@@ -110,13 +122,22 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
     let hosts = lookup.value("host").or_else(|| addresses.clone());
     // Addresses that only repeat the hosts add nothing.
     let addresses = addresses
-        .filter(|addresses| hosts.as_ref().is_some_and(|hosts| hosts.value != addresses.value))
+        .filter(|addresses| {
+            hosts
+                .as_ref()
+                .is_some_and(|hosts| hosts.value != addresses.value)
+        })
         .map(|addresses| addresses.map(|addresses| list(&addresses)));
-    let hosts =
-        hosts.map_or_else(|| Sourced::default(vec![String::new()]), |hosts| hosts.map(|hosts| list(&hosts)));
+    let hosts = hosts.map_or_else(
+        || Sourced::default(vec![String::new()]),
+        |hosts| hosts.map(|hosts| list(&hosts)),
+    );
     let ports = ports(lookup)?;
     let count = hosts.value.len();
-    if let Some(addresses) = addresses.as_ref().filter(|addresses| addresses.value.len() != count) {
+    if let Some(addresses) = addresses
+        .as_ref()
+        .filter(|addresses| addresses.value.len() != count)
+    {
         return Err(Error::config(format!(
             "host from {} and hostaddr from {} have different lengths ({count} and {})",
             hosts.origin,
@@ -134,25 +155,46 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
         ))
         .hint("specify one port for all hosts, or one for each"));
     }
-    let Sourced { value: names, origin } = hosts;
+    let Sourced {
+        value: names,
+        origin,
+    } = hosts;
     let server = |(at, name): (usize, String)| {
-        let port = ports.value.get(at).or(ports.value.first()).copied().unwrap_or(DEFAULT_PORT);
-        let address = addresses.as_ref().map(|addresses| address(at, addresses)).transpose()?.flatten();
+        let port = ports
+            .value
+            .get(at)
+            .or(ports.value.first())
+            .copied()
+            .unwrap_or(DEFAULT_PORT);
+        let address = addresses
+            .as_ref()
+            .map(|addresses| address(at, addresses))
+            .transpose()?
+            .flatten();
         let host = match name.is_empty() {
             true => default_host(env, port),
             false => host(Sourced::new(name, origin.clone()), address.as_ref())?,
         };
-        Ok(Server { host, address, port: Sourced::new(port, ports.origin.clone()), password: None })
+        Ok(Server {
+            host,
+            address,
+            port: Sourced::new(port, ports.origin.clone()),
+            password: None,
+        })
     };
     names.into_iter().enumerate().map(server).collect()
 }
 
 fn list(text: &str) -> Vec<String> {
-    text.split(',').map(|part| part.trim_matches(' ').to_owned()).collect()
+    text.split(',')
+        .map(|part| part.trim_matches(' ').to_owned())
+        .collect()
 }
 
 fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
-    let Some(given) = lookup.value("port") else { return Ok(Sourced::default(vec![DEFAULT_PORT])) };
+    let Some(given) = lookup.value("port") else {
+        return Ok(Sourced::default(vec![DEFAULT_PORT]));
+    };
     let port = |text: &String| match text.is_empty() {
         true => Some(DEFAULT_PORT),
         false => text.parse().ok().filter(|port| *port > 0),
@@ -166,18 +208,26 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
 }
 
 fn address(at: usize, addresses: &Sourced<Vec<String>>) -> Result<Option<Sourced<IpAddr>>> {
-    let Some(text) = addresses.value.get(at).filter(|text| !text.is_empty()) else { return Ok(None) };
+    let Some(text) = addresses.value.get(at).filter(|text| !text.is_empty()) else {
+        return Ok(None);
+    };
     match text.parse() {
         Ok(address) => Ok(Some(Sourced::new(address, addresses.origin.clone()))),
-        Err(_) => Err(Error::config(format!("hostaddr from {} is not an IP address", addresses.origin))
-            .hint("put host names in host or PGHOST")),
+        Err(_) => Err(Error::config(format!(
+            "hostaddr from {} is not an IP address",
+            addresses.origin
+        ))
+        .hint("put host names in host or PGHOST")),
     }
 }
 
 fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sourced<Host>> {
     if given.value.starts_with('@') {
-        return Err(Error::config(format!("the host from {} is an abstract socket", given.origin))
-            .hint("use a socket directory or a host name"));
+        return Err(Error::config(format!(
+            "the host from {} is an abstract socket",
+            given.origin
+        ))
+        .hint("use a socket directory or a host name"));
     }
     refuse_unprintable("host", &given)?;
     Ok(match address {
@@ -192,10 +242,15 @@ fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sou
 
 fn default_host(env: &Env, port: u16) -> Sourced<Host> {
     let socket = format!(".s.PGSQL.{port}");
-    match env.socket_folders().iter().find(|folder| folder.join(&socket).exists()) {
-        Some(folder) => {
-            Sourced::new(Host::Socket(folder.clone()), Origin::Derived("a server socket was found there"))
-        }
+    match env
+        .socket_folders()
+        .iter()
+        .find(|folder| folder.join(&socket).exists())
+    {
+        Some(folder) => Sourced::new(
+            Host::Socket(folder.clone()),
+            Origin::Derived("a server socket was found there"),
+        ),
         None => Sourced::new(Host::Tcp("localhost".to_owned()), Origin::Default),
     }
 }

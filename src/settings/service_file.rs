@@ -10,7 +10,11 @@ use crate::error::{Error, Result};
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 /// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages, source builds.
-const SYSTEM_FOLDERS: [&str; 3] = ["/etc/postgresql-common", "/etc/sysconfig/pgsql", "/usr/local/pgsql/etc"];
+const SYSTEM_FOLDERS: [&str; 3] = [
+    "/etc/postgresql-common",
+    "/etc/sysconfig/pgsql",
+    "/usr/local/pgsql/etc",
+];
 
 /// Reads a service from the user's file, falling back to the system-wide file.
 pub(super) fn read(
@@ -27,18 +31,24 @@ pub(super) fn read(
             Err(cause) => return Err(Error::config(format!("cannot read {shown}")).because(cause)),
         };
         if let Some(found) = section(&text, &service.value, &shown)? {
-            let origin = Origin::Service { name: service.value.clone(), file: shown };
+            let origin = Origin::Service {
+                name: service.value.clone(),
+                file: shown,
+            };
             return Ok(Sourced::new(found, origin));
         }
     }
     let looked: Vec<_> = files.iter().map(|path| env.display(path)).collect();
-    Err(Error::config(format!("unknown service `{}` (from {})", service.value, service.origin))
-        .hint(format!(
-            "add a [{}] section to {}",
-            service.value,
-            looked.first().map_or("a file", String::as_str)
-        ))
-        .hint("if the file is somewhere else, set PGSERVICEFILE to its path"))
+    Err(Error::config(format!(
+        "unknown service `{}` (from {})",
+        service.value, service.origin
+    ))
+    .hint(format!(
+        "add a [{}] section to {}",
+        service.value,
+        looked.first().map_or("a file", String::as_str)
+    ))
+    .hint("if the file is somewhere else, set PGSERVICEFILE to its path"))
 }
 
 fn files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
@@ -50,7 +60,13 @@ fn files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
         Some(folder) => vec![env.absolute(folder)],
         None => SYSTEM_FOLDERS.map(PathBuf::from).to_vec(),
     };
-    own.into_iter().chain(system.into_iter().map(|folder| folder.join("pg_service.conf"))).collect()
+    own.into_iter()
+        .chain(
+            system
+                .into_iter()
+                .map(|folder| folder.join("pg_service.conf")),
+        )
+        .collect()
 }
 
 #[cfg(unix)]
@@ -60,16 +76,24 @@ fn own_file(env: &Env) -> Option<PathBuf> {
 
 #[cfg(not(unix))]
 fn own_file(env: &Env) -> Option<PathBuf> {
-    Some(PathBuf::from(env.var("APPDATA")?).join("postgresql").join(".pg_service.conf"))
+    Some(
+        PathBuf::from(env.var("APPDATA")?)
+            .join("postgresql")
+            .join(".pg_service.conf"),
+    )
 }
 
 /// Parses the first `[name]` section. Errors never quote a line, because it may contain a password.
 fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionString>> {
-    let mut lines = text.lines().enumerate().map(|(at, line)| (at + 1, line.trim()));
-    if !lines
-        .by_ref()
-        .any(|(_, line)| line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) == Some(name))
-    {
+    let mut lines = text
+        .lines()
+        .enumerate()
+        .map(|(at, line)| (at + 1, line.trim()));
+    if !lines.by_ref().any(|(_, line)| {
+        line.strip_prefix('[')
+            .and_then(|line| line.strip_suffix(']'))
+            == Some(name)
+    }) {
         return Ok(None);
     }
     let mut found = Vec::new();
@@ -83,7 +107,9 @@ fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionStrin
                 .hint("write parameters as `host=db.example`; LDAP lookups are not supported"));
         };
         if key == "service" || key == "servicefile" {
-            return Err(wrong("a service cannot refer to another service").hint("copy its parameters here"));
+            return Err(
+                wrong("a service cannot refer to another service").hint("copy its parameters here")
+            );
         }
         if parameters::find(key).is_none() {
             return Err(wrong("unknown libpq parameter").hint("don't put spaces around the `=`"));

@@ -60,13 +60,21 @@ impl ConnectTarget {
     #[must_use]
     pub fn on(&self, server: &Server) -> Self {
         let wanted = Sourced::default(WantedServer::Any);
-        Self { server: server.clone(), others: Vec::new(), wanted, ..self.clone() }
+        Self {
+            server: server.clone(),
+            others: Vec::new(),
+            wanted,
+            ..self.clone()
+        }
     }
 
     /// Makes the password come from a command. Until that has run, the password is only known by its origin.
     pub(super) fn with_password_command(mut self, command: SecretCommand) -> Self {
         self.set_password(&Sourced::new(Secret::new(""), Origin::PasswordCommand));
-        Self { password_command: Some(command), ..self }
+        Self {
+            password_command: Some(command),
+            ..self
+        }
     }
 
     /// Runs the `password_command`, if there is one, because the previous token may have expired.
@@ -74,8 +82,8 @@ impl ConnectTarget {
         let mut target = self.clone();
         if let Some(command) = self.password_command.clone() {
             let output = tokio::task::spawn_blocking(move || command.output()).await;
-            let password =
-                output.map_err(|cause| Error::bug("the password_command was lost").because(cause))??;
+            let password = output
+                .map_err(|cause| Error::bug("the password_command was lost").because(cause))??;
             target.set_password(&Sourced::new(password, Origin::PasswordCommand));
         }
         Ok(target)
@@ -102,21 +110,35 @@ impl ConnectTarget {
 
     /// The first server in the format of [`PARENT_SERVER`]: address, host and port.
     pub fn place(&self) -> String {
-        let Server { host, address, port, .. } = &self.server;
-        let address = address.as_ref().map_or_else(|| "-".to_owned(), |address| address.value.to_string());
+        let Server {
+            host,
+            address,
+            port,
+            ..
+        } = &self.server;
+        let address = address
+            .as_ref()
+            .map_or_else(|| "-".to_owned(), |address| address.value.to_string());
         format!("{address} {}:{}", host.value, port.value)
     }
 
     /// Restricts the target to the server at `place`. A target without that server is a different database and stays
     /// unchanged.
     fn restricted_to(self, place: &str) -> Self {
-        let Some((address, name)) = place.split_once(' ') else { return self };
+        let Some((address, name)) = place.split_once(' ') else {
+            return self;
+        };
         let address: Option<IpAddr> = address.parse().ok();
         let is_there = |server: &&Server| {
             format!("{}:{}", server.host.value, server.port.value) == name
-                && server.address.as_ref().is_none_or(|known| Some(known.value) == address)
+                && server
+                    .address
+                    .as_ref()
+                    .is_none_or(|known| Some(known.value) == address)
         };
-        let Some(server) = self.servers().find(is_there) else { return self };
+        let Some(server) = self.servers().find(is_there) else {
+            return self;
+        };
         match (self.on(server), address) {
             (target, Some(address)) if target.server.address.is_none() => target.at(address),
             (target, _) => target,
@@ -129,7 +151,10 @@ impl ConnectTarget {
     /// than in libpq. `allow` becomes `prefer`, because sqlx would never try TLS. `verify-ca` becomes `verify-full`,
     /// because sqlx also trusts the system's authorities, so any public certificate would pass without the name check.
     pub fn effective_sslmode(&self) -> SslMode {
-        if self.servers().all(|server| matches!(server.host.value, Host::Socket(_))) {
+        if self
+            .servers()
+            .all(|server| matches!(server.host.value, Host::Socket(_)))
+        {
             return SslMode::Disable;
         }
         match self.sslmode.value {
@@ -149,7 +174,10 @@ impl ConnectTarget {
             ("port", Some(&server.port.origin)),
             ("user", Some(&self.user.origin)),
             ("database", Some(&self.database.origin)),
-            ("password", server.password.as_ref().map(|password| &password.origin)),
+            (
+                "password",
+                server.password.as_ref().map(|password| &password.origin),
+            ),
             ("sslmode", Some(&self.sslmode.origin)),
         ] {
             let Some(origin) = origin else { continue };
@@ -158,7 +186,9 @@ impl ConnectTarget {
                 None => from.push((origin, vec![name])),
             }
         }
-        let parts = from.iter().map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
+        let parts = from
+            .iter()
+            .map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
         parts.collect::<Vec<_>>().join("; ")
     }
 
@@ -185,40 +215,70 @@ impl ConnectTarget {
 
 impl fmt::Display for ConnectTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let servers: Vec<_> =
-            self.servers().map(|server| format!("{}:{}", server.host.value, server.port.value)).collect();
-        write!(f, "{}@{}/{}", self.user.value, servers.join(","), self.database.value)?;
+        let servers: Vec<_> = self
+            .servers()
+            .map(|server| format!("{}:{}", server.host.value, server.port.value))
+            .collect();
+        write!(
+            f,
+            "{}@{}/{}",
+            self.user.value,
+            servers.join(","),
+            self.database.value
+        )?;
         // Resolved addresses add nothing to the host name.
         let given = |server: &Server| {
             let address = server.address.as_ref()?;
             (!matches!(address.origin, Origin::Derived(_))).then(|| address.value.to_string())
         };
         let addresses: Vec<_> = self.servers().filter_map(given).collect();
-        if addresses.is_empty() { Ok(()) } else { write!(f, " at {}", addresses.join(",")) }
+        if addresses.is_empty() {
+            Ok(())
+        } else {
+            write!(f, " at {}", addresses.join(","))
+        }
     }
 }
 
 /// Resolves the target, or records the problems and returns `None`.
-pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -> Option<ConnectTarget> {
+pub(super) fn resolve(
+    lookup: &Lookup<'_>,
+    env: &Env,
+    problems: &mut Problems,
+) -> Option<ConnectTarget> {
     lookup.refuse_unsupported(problems);
     problems.keep(channel_binding::refuse(lookup));
     let servers = problems.keep(servers::resolve(lookup, env));
     let wanted = problems.keep(WantedServer::resolve(lookup));
     let shuffled = problems.keep(servers::shuffled(lookup));
     let user = problems.keep(user(lookup, env));
-    let database = user.as_ref().and_then(|user| problems.keep(database(lookup, user)));
+    let database = user
+        .as_ref()
+        .and_then(|user| problems.keep(database(lookup, user)));
     let server_options = problems.keep(server_options::resolve(lookup, env));
-    let on_sockets =
-        |servers: &Vec<Server>| servers.iter().all(|server| matches!(server.host.value, Host::Socket(_)));
+    let on_sockets = |servers: &Vec<Server>| {
+        servers
+            .iter()
+            .all(|server| matches!(server.host.value, Host::Socket(_)))
+    };
     let tls = match servers.as_ref().is_some_and(on_sockets) {
         true => Some(Tls::on_socket()),
         false => tls::resolve(lookup, env, problems),
     };
-    let (mut servers, wanted, shuffled, user, database, server_options, tls) =
-        (servers?, wanted?, shuffled?, user?, database?, server_options?, tls?);
+    let (mut servers, wanted, shuffled, user, database, server_options, tls) = (
+        servers?,
+        wanted?,
+        shuffled?,
+        user?,
+        database?,
+        server_options?,
+        tls?,
+    );
     let mut notes = tls.notes;
     notes.extend(servers.iter().filter_map(mixed_origins_note));
-    let given = lookup.value("password").map(|password| password.map(Secret::new));
+    let given = lookup
+        .value("password")
+        .map(|password| password.map(Secret::new));
     for server in &mut servers {
         let login = passfile::Login {
             host: &server.host.value,
@@ -226,7 +286,9 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
             database: &database.value,
             user: &user.value,
         };
-        server.password = given.clone().or_else(|| passfile::find(lookup, env, &login, &mut notes));
+        server.password = given
+            .clone()
+            .or_else(|| passfile::find(lookup, env, &login, &mut notes));
     }
     notes.dedup();
     let mut servers = servers.into_iter();
@@ -242,7 +304,10 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         client_certificate: tls.client_certificate,
         client_key: tls.client_key,
         server_options,
-        search_path: lookup.value("search_path").map(|path| schemas(&path.value)).unwrap_or_default(),
+        search_path: lookup
+            .value("search_path")
+            .map(|path| schemas(&path.value))
+            .unwrap_or_default(),
         password_command: None,
         notes,
     };
@@ -254,7 +319,10 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
 
 /// Splits a search path. As in PostgreSQL, names without quotes are lower case.
 fn schemas(search_path: &str) -> Vec<String> {
-    let name = |part: &str| match part.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+    let name = |part: &str| match part
+        .strip_prefix('"')
+        .and_then(|rest| rest.strip_suffix('"'))
+    {
         Some(quoted) => quoted.replace("\"\"", "\""),
         None => part.to_lowercase(),
     };
@@ -263,13 +331,22 @@ fn schemas(search_path: &str) -> Vec<String> {
 
 /// Warns if address and host come from different sources, because one may be left over from earlier work.
 fn mixed_origins_note(server: &Server) -> Option<String> {
-    let address = server.address.as_ref().filter(|address| address.origin != server.host.origin)?;
+    let address = server
+        .address
+        .as_ref()
+        .filter(|address| address.origin != server.host.origin)?;
     let (host, at, origin) = (&server.host, address.value, &address.origin);
-    Some(format!("host {} from {} uses address {at} from {origin}", host.value, host.origin))
+    Some(format!(
+        "host {} from {} uses address {at} from {origin}",
+        host.value, host.origin
+    ))
 }
 
 fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
-    let os_user = || env.os_user().map(|name| Sourced::new(name.to_owned(), Origin::OsUser));
+    let os_user = || {
+        env.os_user()
+            .map(|name| Sourced::new(name.to_owned(), Origin::OsUser))
+    };
     let user = lookup.value("user").or_else(os_user).ok_or_else(|| {
         Error::config("no user specified, and the current OS user has no name")
             .hint("specify the user in the URL or in PGUSER")
@@ -300,8 +377,11 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
         .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));
     // psql takes a whole connection string in place of the name; that could hold a password.
     if database.value.contains("://") || database.value.contains('=') {
-        return Err(Error::config(format!("the database from {} is a connection string", database.origin))
-            .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
+        return Err(Error::config(format!(
+            "the database from {} is a connection string",
+            database.origin
+        ))
+        .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
     }
     refuse_unprintable("database", &database)?;
     Ok(database)
@@ -309,7 +389,10 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
 
 pub(super) fn refuse_unprintable(name: &str, given: &Sourced<String>) -> Result<()> {
     if escape_terminal(&given.value) != given.value {
-        return Err(Error::config(format!("the {name} from {} contains control characters", given.origin)));
+        return Err(Error::config(format!(
+            "the {name} from {} contains control characters",
+            given.origin
+        )));
     }
     Ok(())
 }

@@ -29,8 +29,14 @@ pub enum SslMode {
 
 impl SslMode {
     /// All modes, weakest first.
-    pub const ALL: [Self; 6] =
-        [Self::Disable, Self::Allow, Self::Prefer, Self::Require, Self::VerifyCa, Self::VerifyFull];
+    pub const ALL: [Self; 6] = [
+        Self::Disable,
+        Self::Allow,
+        Self::Prefer,
+        Self::Require,
+        Self::VerifyCa,
+        Self::VerifyFull,
+    ];
 
     /// libpq's name of the mode.
     pub fn name(self) -> &'static str {
@@ -38,10 +44,16 @@ impl SslMode {
     }
 
     fn parse(given: &Sourced<String>) -> Result<Self> {
-        Self::ALL.into_iter().find(|mode| mode.name() == given.value).ok_or_else(|| {
-            Error::config(format!("sslmode from {} has an invalid value", given.origin))
+        Self::ALL
+            .into_iter()
+            .find(|mode| mode.name() == given.value)
+            .ok_or_else(|| {
+                Error::config(format!(
+                    "sslmode from {} has an invalid value",
+                    given.origin
+                ))
                 .hint("use one of disable, allow, prefer, require, verify-ca, verify-full")
-        })
+            })
     }
 }
 
@@ -82,7 +94,10 @@ impl Tls {
     /// As in libpq, a socket uses no TLS, whatever was requested.
     pub fn on_socket() -> Self {
         Self {
-            mode: Sourced::new(SslMode::Disable, Origin::Derived("Unix sockets don't use TLS")),
+            mode: Sourced::new(
+                SslMode::Disable,
+                Origin::Derived("Unix sockets don't use TLS"),
+            ),
             roots: None,
             client_certificate: None,
             client_key: None,
@@ -94,7 +109,9 @@ impl Tls {
 /// Resolves TLS for a TCP connection.
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -> Option<Tls> {
     let explicit_roots = lookup.value("sslrootcert");
-    let wants_system = explicit_roots.as_ref().is_some_and(|roots| roots.value == "system");
+    let wants_system = explicit_roots
+        .as_ref()
+        .is_some_and(|roots| roots.value == "system");
     let mode = mode(lookup, wants_system, problems)?;
     if mode.value == SslMode::Disable {
         return Some(Tls {
@@ -112,31 +129,59 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
             let file = problems.keep(readable("sslrootcert", roots, env))?;
             Some(file.map(RootCertificates::File))
         }
-        None => default_file(env, "root.crt").map(|file| file.map(RootCertificates::File)).or_else(|| {
-            let of_driver = lookup.string_with("sslmode").is_some_and(|string| string.of_driver);
-            let origin = Origin::Derived("no root certificate was specified");
-            (verifies && of_driver).then(|| Sourced::new(RootCertificates::System, origin))
-        }),
+        None => default_file(env, "root.crt")
+            .map(|file| file.map(RootCertificates::File))
+            .or_else(|| {
+                let of_driver = lookup
+                    .string_with("sslmode")
+                    .is_some_and(|string| string.of_driver);
+                let origin = Origin::Derived("no root certificate was specified");
+                (verifies && of_driver).then(|| Sourced::new(RootCertificates::System, origin))
+            }),
     };
-    if let Some(Sourced { value: RootCertificates::File(path), origin }) = &roots {
+    if let Some(Sourced {
+        value: RootCertificates::File(path),
+        origin,
+    }) = &roots
+    {
         // sqlx would silently ignore an invalid file.
-        problems.keep(refuse_other_than("certificate", "-----BEGIN CERTIFICATE-----", path, origin))?;
+        problems.keep(refuse_other_than(
+            "certificate",
+            "-----BEGIN CERTIFICATE-----",
+            path,
+            origin,
+        ))?;
     }
     if roots.is_none() && verifies {
         // Fail as libpq does. sqlx would silently fall back to the system's authorities.
         problems.push(
-            Error::config(format!("sslmode {} from {} needs a root certificate", mode.value, mode.origin))
-                .hint("set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt")
-                .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"),
+            Error::config(format!(
+                "sslmode {} from {} needs a root certificate",
+                mode.value, mode.origin
+            ))
+            .hint(
+                "set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt",
+            )
+            .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"),
         );
         return None;
     }
     let (client_certificate, client_key) = problems.keep(client_pair(lookup, env))?;
     let notes = notes(mode.value, roots.as_ref(), env);
-    Some(Tls { mode, roots, client_certificate, client_key, notes })
+    Some(Tls {
+        mode,
+        roots,
+        client_certificate,
+        client_key,
+        notes,
+    })
 }
 
-fn mode(lookup: &Lookup<'_>, wants_system: bool, problems: &mut Problems) -> Option<Sourced<SslMode>> {
+fn mode(
+    lookup: &Lookup<'_>,
+    wants_system: bool,
+    problems: &mut Problems,
+) -> Option<Sourced<SslMode>> {
     let Some(given) = lookup.value("sslmode") else {
         return Some(match wants_system {
             // As in libpq, the default is the strongest mode, because anybody can get a certificate from the system's
@@ -148,8 +193,11 @@ fn mode(lookup: &Lookup<'_>, wants_system: bool, problems: &mut Problems) -> Opt
     let mode = problems.keep(SslMode::parse(&given))?;
     if wants_system && mode != SslMode::VerifyFull {
         problems.push(
-            Error::config(format!("sslmode {mode} from {} is too weak for sslrootcert=system", given.origin))
-                .hint("use sslmode=verify-full, because anyone can get a certificate from a public CA"),
+            Error::config(format!(
+                "sslmode {mode} from {} is too weak for sslrootcert=system",
+                given.origin
+            ))
+            .hint("use sslmode=verify-full, because anyone can get a certificate from a public CA"),
         );
         return None;
     }
@@ -160,18 +208,32 @@ type ClientPair = (Option<Sourced<PathBuf>>, Option<Sourced<PathBuf>>);
 
 fn client_pair(lookup: &Lookup<'_>, env: &Env) -> Result<ClientPair> {
     let (certificate, key) = match (lookup.value("sslcert"), lookup.value("sslkey")) {
-        (Some(certificate), Some(key)) => {
-            (readable("sslcert", certificate, env)?, readable("sslkey", key, env)?)
-        }
-        (None, None) => match (default_file(env, "postgresql.crt"), default_file(env, "postgresql.key")) {
+        (Some(certificate), Some(key)) => (
+            readable("sslcert", certificate, env)?,
+            readable("sslkey", key, env)?,
+        ),
+        (None, None) => match (
+            default_file(env, "postgresql.crt"),
+            default_file(env, "postgresql.key"),
+        ) {
             (Some(certificate), Some(key)) => (certificate, key),
             _ => return Ok((None, None)),
         },
         (Some(only), None) => return Err(half_pair("sslcert", "sslkey", &only.origin)),
         (None, Some(only)) => return Err(half_pair("sslkey", "sslcert", &only.origin)),
     };
-    refuse_other_than("certificate", "-----BEGIN CERTIFICATE-----", &certificate.value, &certificate.origin)?;
-    refuse_other_than("private key without a passphrase", "PRIVATE KEY-----", &key.value, &key.origin)?;
+    refuse_other_than(
+        "certificate",
+        "-----BEGIN CERTIFICATE-----",
+        &certificate.value,
+        &certificate.origin,
+    )?;
+    refuse_other_than(
+        "private key without a passphrase",
+        "PRIVATE KEY-----",
+        &key.value,
+        &key.origin,
+    )?;
     refuse_open_key(&key)?;
     Ok((Some(certificate), Some(key)))
 }
@@ -182,29 +244,42 @@ fn half_pair(given: &str, missing: &str, origin: &Origin) -> Error {
 }
 
 fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Result<()> {
-    let text =
-        std::fs::File::open(path).and_then(|file| read_bytes(file, CERTIFICATE_BYTES)).map_err(|cause| {
-            Error::config(format!("cannot read the file {} from {origin}", path.display())).because(cause)
+    let text = std::fs::File::open(path)
+        .and_then(|file| read_bytes(file, CERTIFICATE_BYTES))
+        .map_err(|cause| {
+            Error::config(format!(
+                "cannot read the file {} from {origin}",
+                path.display()
+            ))
+            .because(cause)
         })?;
     let text = String::from_utf8_lossy(&text);
     if text.contains(mark) && !text.contains("ENCRYPTED") {
         return Ok(());
     }
-    Err(Error::config(format!("the file {} from {origin} contains no {what} in PEM format", path.display())))
+    Err(Error::config(format!(
+        "the file {} from {origin} contains no {what} in PEM format",
+        path.display()
+    )))
 }
 
 /// As in libpq, group and others must have no access to the key, except that the group may read a key that root owns.
 #[cfg(unix)]
 fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
     use std::os::unix::fs::MetadataExt;
-    let Ok(metadata) = std::fs::metadata(&key.value) else { return Ok(()) };
+    let Ok(metadata) = std::fs::metadata(&key.value) else {
+        return Ok(());
+    };
     let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
     if metadata.mode() & forbidden == 0 {
         return Ok(());
     }
     let path = key.value.display();
-    Err(Error::config(format!("the private key {path} from {} is accessible to other users", key.origin))
-        .hint(format!("run `chmod 600 {path}`")))
+    Err(Error::config(format!(
+        "the private key {path} from {} is accessible to other users",
+        key.origin
+    ))
+    .hint(format!("run `chmod 600 {path}`")))
 }
 
 #[cfg(not(unix))]
@@ -233,8 +308,15 @@ fn default_file(env: &Env, name: &str) -> Option<Sourced<PathBuf>> {
 
 fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) -> Vec<String> {
     let mut notes = Vec::new();
-    let verifies = matches!(mode, SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull);
-    let Some(Sourced { value: RootCertificates::File(_), .. }) = roots.filter(|_| verifies) else {
+    let verifies = matches!(
+        mode,
+        SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull
+    );
+    let Some(Sourced {
+        value: RootCertificates::File(_),
+        ..
+    }) = roots.filter(|_| verifies)
+    else {
         return notes;
     };
     notes.push(match mode {

@@ -12,7 +12,11 @@ use crate::error::{Error, Result};
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
-#[serde(untagged, deny_unknown_fields, expecting = "{ file = \"..\", key = \"..\" } or { env = \"..\" }")]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = "{ file = \"..\", key = \"..\" } or { env = \"..\" }"
+)]
 pub(super) enum UrlSource {
     /// A key of a JSON file, such as `ConnectionStrings:orders`. Without a key, the whole file.
     File {
@@ -30,7 +34,8 @@ impl UrlSource {
         let (file, key) = match self {
             Self::Variable { env: name } => {
                 let value = env.var(name).map(str::to_owned);
-                return value.ok_or_else(|| missing(format!("the variable {name}, which is not set")));
+                return value
+                    .ok_or_else(|| missing(format!("the variable {name}, which is not set")));
             }
             Self::File { file, key } => (file, key),
         };
@@ -39,8 +44,9 @@ impl UrlSource {
             _ => env.absolute(file),
         };
         let shown = env.display(&path);
-        let unreadable =
-            |cause| missing(format!("{shown}, which can't be read")).because(anyhow::Error::msg(cause));
+        let unreadable = |cause| {
+            missing(format!("{shown}, which can't be read")).because(anyhow::Error::msg(cause))
+        };
         let Some(key) = key else {
             return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
         };
@@ -48,7 +54,9 @@ impl UrlSource {
             .map_err(unreadable)?
             .into_iter()
             .find(|(name, _)| name.eq_ignore_ascii_case(key));
-        found.map(|(_, value)| value).ok_or_else(|| missing(format!("{key}, which is not in {shown}")))
+        found
+            .map(|(_, value)| value)
+            .ok_or_else(|| missing(format!("{key}, which is not in {shown}")))
     }
 }
 
@@ -56,16 +64,24 @@ impl UrlSource {
 pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
     let text = read_file(path, SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
     // The parser's message could quote a part of a password.
-    let root = jsonc_parser::parse_to_value(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
-        .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
-    let (mut pending, mut found) = (Vec::from_iter(root.map(|root| (String::new(), root))), Vec::new());
+    let root = jsonc_parser::parse_to_value(
+        text.trim_start_matches('\u{feff}'),
+        &ParseOptions::default(),
+    )
+    .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
+    let (mut pending, mut found) = (
+        Vec::from_iter(root.map(|root| (String::new(), root))),
+        Vec::new(),
+    );
     while let Some((path, value)) = pending.pop() {
         match value {
             JsonValue::String(text) => found.push((path, text.into_owned())),
             JsonValue::Object(fields) => {
                 let separator = if path.is_empty() { "" } else { ":" };
                 pending.extend(
-                    fields.into_iter().map(|(key, value)| (format!("{path}{separator}{key}"), value)),
+                    fields
+                        .into_iter()
+                        .map(|(key, value)| (format!("{path}{separator}{key}"), value)),
                 );
             }
             _ => {}

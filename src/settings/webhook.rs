@@ -41,8 +41,13 @@ impl Webhook {
         let mut webhooks = file::load(env, &mut problems).unwrap_or_default().webhooks;
         match (problems.into_first(), webhooks.remove(name)) {
             (Some(problem), _) => Err(problem),
-            (None, Some(file)) => Ok(Self { name: name.to_owned(), file }),
-            (None, None) => Err(Error::config(format!("the configuration file has no [notify.{name}]"))),
+            (None, Some(file)) => Ok(Self {
+                name: name.to_owned(),
+                file,
+            }),
+            (None, None) => Err(Error::config(format!(
+                "the configuration file has no [notify.{name}]"
+            ))),
         }
     }
 
@@ -77,7 +82,10 @@ pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
         key_problems::<WebhookFile>(keys, &path, faults);
         exactly_one_of(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {
-            faults.push(Fault::new(at, format!("{path} needs a format: slack, teams or json")));
+            faults.push(Fault::new(
+                at,
+                format!("{path} needs a format: slack, teams or json"),
+            ));
         }
     }
 }

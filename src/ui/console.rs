@@ -69,12 +69,18 @@ impl Console {
             stderr_is_terminal: false,
             stderr_columns: None,
         };
-        Self { transcript: Some(Transcript::default()), ..Self::new(streams, layout, false, false) }
+        Self {
+            transcript: Some(Transcript::default()),
+            ..Self::new(streams, layout, false, false)
+        }
     }
 
     /// Returns what has been recorded so far, and starts over.
     pub fn take_transcript(&mut self) -> Transcript {
-        self.transcript.as_mut().map(std::mem::take).unwrap_or_default()
+        self.transcript
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 
     pub fn into_transcript(self) -> Transcript {
@@ -92,7 +98,9 @@ impl Console {
 
     /// Whether a person can be asked: standard input and standard error are terminals, and the format is a table.
     pub fn interactive(&self) -> bool {
-        self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == crate::view::Format::Table
+        self.stdin_is_terminal
+            && self.stderr_is_terminal
+            && self.layout.format == crate::view::Format::Table
     }
 
     /// Whether both standard input and standard output are terminals.
@@ -115,8 +123,11 @@ impl Console {
     fn writer(&mut self, outline: Outline) -> Result<Writer<'_>> {
         let shown = self.layout.choose(outline)?;
         let layout = self.layout.clone();
-        let out: &mut dyn Write =
-            if layout.is_for_people() { self.stdout.styled() } else { &mut self.stdout };
+        let out: &mut dyn Write = if layout.is_for_people() {
+            self.stdout.styled()
+        } else {
+            &mut self.stdout
+        };
         let writer = Writer::new(out, shown, layout);
         Ok(match &mut self.transcript {
             Some(transcript) => writer.recording(&mut transcript.report),
@@ -131,7 +142,9 @@ impl Console {
 
     /// Says how to get the next page, if there is one. A recorded page has no cursor until it is merged.
     pub fn offer_next(&mut self, page: &Page) {
-        let (Some(cursor), None) = (&page.next, &self.transcript) else { return };
+        let (Some(cursor), None) = (&page.next, &self.transcript) else {
+            return;
+        };
 
         // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
         if self.layout.format == Format::Ids {
@@ -146,8 +159,15 @@ impl Console {
 
     /// Says that `--limit` left out `count` groups of a report that has no pages.
     pub fn mention_more_groups(&mut self, count: impl Display) {
-        let remark = if self.layout.format == Format::Ids { Remark::Warning } else { Remark::Note };
-        self.remark(remark, &format!("more groups not shown: {count}; raise --limit to see them"));
+        let remark = if self.layout.format == Format::Ids {
+            Remark::Warning
+        } else {
+            Remark::Note
+        };
+        self.remark(
+            remark,
+            &format!("more groups not shown: {count}; raise --limit to see them"),
+        );
     }
 
     /// Prints a whole report from memory.
@@ -171,7 +191,9 @@ impl Console {
             return self.print_styled(&escape_lines(text));
         }
         let out = &mut self.stdout;
-        out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(output_failure)
+        out.write_all(text.as_bytes())
+            .and_then(|()| out.flush())
+            .map_err(output_failure)
     }
 
     /// Prints styled text without escaping it. Use this only for whizbang's own text.
@@ -209,7 +231,11 @@ impl Console {
             // A command that doesn't fit beside its label is indented below it.
             let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
             for (index, line) in lines.iter().enumerate() {
-                self.write_line(&format!("{}{}", if index == 0 { "" } else { "  " }, escape_terminal(line)));
+                self.write_line(&format!(
+                    "{}{}",
+                    if index == 0 { "" } else { "  " },
+                    escape_terminal(line)
+                ));
             }
         } else if !self.quiet {
             self.line(Style::new(), "", text);
@@ -219,15 +245,24 @@ impl Console {
     /// Warns that the configuration file is being ignored, if there is a `fault`.
     pub fn warn_of_configuration(&mut self, fault: Option<&str>) {
         if let Some(fault) = fault {
-            self.warn(&format!("{fault}; ignoring the file because no profile is needed"));
+            self.warn(&format!(
+                "{fault}; ignoring the file because no profile is needed"
+            ));
         }
     }
 
     /// An error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
-        self.line(AnsiColor::Red.on_default().bold(), "error: ", &error.with_causes());
+        self.line(
+            AnsiColor::Red.on_default().bold(),
+            "error: ",
+            &error.with_causes(),
+        );
         let report = (error.status() == ExitStatus::Bug).then(|| {
-            format!("report this bug, and include the command line and the output of {}", command!("doctor"))
+            format!(
+                "report this bug, and include the command line and the output of {}",
+                command!("doctor")
+            )
         });
         for hint in error.hints().iter().chain(&report) {
             self.line(AnsiColor::Cyan.on_default(), "  hint: ", hint);
@@ -239,16 +274,24 @@ impl Console {
         let text = escape_terminal(text);
         let words = text.trim_start();
         let indent = label.len() + text.len() - words.len();
-        let room = self.stderr_columns.map_or(usize::MAX, |columns| columns.saturating_sub(indent));
+        let room = self
+            .stderr_columns
+            .map_or(usize::MAX, |columns| columns.saturating_sub(indent));
         let lines = wrap(words, room).join(&format!("\n{:indent$}", ""));
         let begin = " ".repeat(text.len() - words.len());
-        let style = if self.colour_notes && !label.is_empty() { style } else { Style::new() };
+        let style = if self.colour_notes && !label.is_empty() {
+            style
+        } else {
+            Style::new()
+        };
         self.write_line(&format!("{style}{label}{style:#}{begin}{lines}"));
     }
 
     fn write_line(&mut self, line: &str) {
         // There is nowhere to report a failure to write to standard error.
-        let _ = self.progress_bar.suspend(|| writeln!(self.stderr, "{line}"));
+        let _ = self
+            .progress_bar
+            .suspend(|| writeln!(self.stderr, "{line}"));
     }
 
     /// Standard input as a stream, because it may not fit in memory.

@@ -31,9 +31,17 @@ impl Destination {
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.open(&temporary).map_err(|error| failure(path, error))?;
+        let file = options
+            .open(&temporary)
+            .map_err(|error| failure(path, error))?;
         let (path, file) = (path.to_owned(), BufWriter::new(file));
-        Ok(Self { path, temporary, file, force, kept: false })
+        Ok(Self {
+            path,
+            temporary,
+            file,
+            force,
+            kept: false,
+        })
     }
 
     /// Makes the file world-readable regardless of the umask, for a collector that runs as another user.
@@ -43,23 +51,35 @@ impl Destination {
     }
 
     pub fn set_permissions(&mut self, permissions: fs::Permissions) -> Result<()> {
-        self.file.get_ref().set_permissions(permissions).map_err(|error| failure(&self.path, error))
+        self.file
+            .get_ref()
+            .set_permissions(permissions)
+            .map_err(|error| failure(&self.path, error))
     }
 
     pub fn write(&mut self, text: &str) -> Result<()> {
-        self.file.write_all(text.as_bytes()).map_err(|error| failure(&self.path, error))
+        self.file
+            .write_all(text.as_bytes())
+            .map_err(|error| failure(&self.path, error))
     }
 
     /// Syncs the file to disk and moves it into place.
     pub fn finish(mut self) -> Result<()> {
         let fail = |error| failure(&self.path, error);
-        self.file.flush().and_then(|()| self.file.get_ref().sync_all()).map_err(fail)?;
+        self.file
+            .flush()
+            .and_then(|()| self.file.get_ref().sync_all())
+            .map_err(fail)?;
         if self.force {
             fs::rename(&self.temporary, &self.path).map_err(fail)?;
             self.kept = true;
             // Syncing the folder makes the rename durable. If that fails, the file is still written.
-            let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
-            let _ = File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
+            let folder = self
+                .path
+                .parent()
+                .filter(|folder| !folder.as_os_str().is_empty());
+            let _ =
+                File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
             return Ok(());
         }
         // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
@@ -90,7 +110,9 @@ impl Drop for Destination {
 fn regular_file(path: &Path) -> Result<PathBuf> {
     // This also fails on a loop of links, and on a link that the system forbids us to follow.
     match path.metadata() {
-        Ok(found) if found.is_file() => return path.canonicalize().map_err(|error| failure(path, error)),
+        Ok(found) if found.is_file() => {
+            return path.canonicalize().map_err(|error| failure(path, error));
+        }
         Ok(_) => {
             return Err(failure(path, io::Error::other("it is not a regular file"))
                 .hint("specify a regular file, or redirect standard output to write to a pipe or device"));
@@ -105,10 +127,17 @@ fn regular_file(path: &Path) -> Result<PathBuf> {
 }
 
 fn taken(path: &Path) -> Error {
-    Error::new(ExitStatus::Conflict, format!("{} already exists", path.display()))
-        .hint("choose another file, or overwrite it with `--force`")
+    Error::new(
+        ExitStatus::Conflict,
+        format!("{} already exists", path.display()),
+    )
+    .hint("choose another file, or overwrite it with `--force`")
 }
 
 fn failure(path: &Path, error: io::Error) -> Error {
-    Error::new(ExitStatus::Output, format!("could not write {}", path.display())).because(error)
+    Error::new(
+        ExitStatus::Output,
+        format!("could not write {}", path.display()),
+    )
+    .because(error)
 }

@@ -22,12 +22,26 @@ impl Draft {
         let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
         let failed = |error: std::io::Error| {
             let folder = parent.display();
-            Error::new(ExitStatus::Failed, format!("cannot write a draft in {folder}")).because(error)
+            Error::new(
+                ExitStatus::Failed,
+                format!("cannot write a draft in {folder}"),
+            )
+            .because(error)
         };
-        DirBuilder::new().mode(0o700).create(&folder).map_err(failed)?;
-        let draft = Self { folder, keep: false };
-        let mut file =
-            OpenOptions::new().write(true).create_new(true).mode(0o600).open(draft.path()).map_err(failed)?;
+        DirBuilder::new()
+            .mode(0o700)
+            .create(&folder)
+            .map_err(failed)?;
+        let draft = Self {
+            folder,
+            keep: false,
+        };
+        let mut file = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(draft.path())
+            .map_err(failed)?;
         file.write_all(text.as_bytes()).map_err(failed)?;
         Ok(draft)
     }
@@ -40,7 +54,9 @@ impl Draft {
             .arg("sh")
             .arg(self.path())
             .status()
-            .map_err(|error| Error::new(ExitStatus::Failed, "cannot start a shell").because(error))?;
+            .map_err(|error| {
+                Error::new(ExitStatus::Failed, "cannot start a shell").because(error)
+            })?;
         if !ended.success() {
             return Err(Error::new(
                 ExitStatus::Declined,
@@ -48,7 +64,11 @@ impl Draft {
             ));
         }
         fs::read_to_string(self.path()).map_err(|error| {
-            Error::new(ExitStatus::Failed, "cannot read the edited text; nothing was changed").because(error)
+            Error::new(
+                ExitStatus::Failed,
+                "cannot read the edited text; nothing was changed",
+            )
+            .because(error)
         })
     }
 

@@ -63,7 +63,8 @@ fn style(has_total: bool) -> ProgressStyle {
         true => "{prefix}: {human_pos} of {human_len}{pace}{msg}",
         false => "{prefix}: {human_pos}{pace}{msg}",
     };
-    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+    let style =
+        ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
     style.with_key("pace", pace)
 }
 
@@ -72,7 +73,10 @@ fn pace(state: &ProgressState, text: &mut dyn Write) {
     if state.pos() == 0 {
         return;
     }
-    let left = state.len().map(|_| format!(", {} left", HumanDuration(state.eta()))).unwrap_or_default();
+    let left = state
+        .len()
+        .map(|_| format!(", {} left", HumanDuration(state.eta())))
+        .unwrap_or_default();
     // A failure to draw progress is not worth reporting.
     let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
 }

@@ -22,15 +22,25 @@ pub fn confirm(question: &str) -> Result<bool> {
 
 pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
     let question = last_line(question).map_err(unanswered)?;
-    Confirm::new().with_prompt(question).default(default).interact().map_err(unanswered)
+    Confirm::new()
+        .with_prompt(question)
+        .default(default)
+        .interact()
+        .map_err(unanswered)
 }
 
 /// Lets the user pick an item with the arrow keys, and returns its index.
 pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     // dialoguer can't erase an item that wraps.
     let room = usize::from(Term::stderr().size().1).saturating_sub(question.len() + 3);
-    let items = items.iter().map(|item| truncate_width(&escape_terminal(item), room).into_owned());
-    let chosen = Select::new().with_prompt(question).items(items).default(0).interact_opt();
+    let items = items
+        .iter()
+        .map(|item| truncate_width(&escape_terminal(item), room).into_owned());
+    let chosen = Select::new()
+        .with_prompt(question)
+        .items(items)
+        .default(0)
+        .interact_opt();
     // The menu hides the cursor, and doesn't restore it after Ctrl-C.
     let _ = Term::stderr().show_cursor();
     chosen.map_err(unanswered)?.ok_or_else(declined)
@@ -45,21 +55,28 @@ fn last_line(question: &str) -> dialoguer::Result<String> {
     let room = usize::from(terminal.size().1).saturating_sub(ANSWER);
     let mut lines = wrap(question, room);
     let last = lines.pop().unwrap_or_default();
-    lines.iter().try_for_each(|line| terminal.write_line(line))?;
+    lines
+        .iter()
+        .try_for_each(|line| terminal.write_line(line))?;
     Ok(last)
 }
 
 /// Asks the user to type `word`. Anything else declines.
 pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     let question = last_line(question).map_err(unanswered)?;
-    let typed: String =
-        Input::new().with_prompt(question).allow_empty(true).interact_text().map_err(unanswered)?;
+    let typed: String = Input::new()
+        .with_prompt(question)
+        .allow_empty(true)
+        .interact_text()
+        .map_err(unanswered)?;
     Ok(typed == word)
 }
 
 /// Asks for a line of text. An empty answer gives `default`, or the empty string.
 pub fn ask(question: &str, default: Option<&str>) -> Result<String> {
-    let input = Input::<String>::new().with_prompt(question).allow_empty(true);
+    let input = Input::<String>::new()
+        .with_prompt(question)
+        .allow_empty(true);
     let input = match default {
         Some(default) => input.default(default.to_owned()),
         None => input,

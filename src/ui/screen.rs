@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use crossterm::event::{self, Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crossterm::terminal::{
-    self, BeginSynchronizedUpdate, EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen,
+    self, BeginSynchronizedUpdate, EndSynchronizedUpdate, EnterAlternateScreen,
+    LeaveAlternateScreen,
 };
 use crossterm::{cursor, execute, queue};
 use futures_util::StreamExt;
@@ -29,8 +30,10 @@ type Hook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
 impl Screen {
     /// Switches to raw mode and the alternate screen.
     pub fn open(colour: bool) -> Result<Self> {
-        let (terminal, keyboard) =
-            (Terminal::new(CrosstermBackend::new(io::stdout())).map_err(failure)?, Keyboard::open()?);
+        let (terminal, keyboard) = (
+            Terminal::new(CrosstermBackend::new(io::stdout())).map_err(failure)?,
+            Keyboard::open()?,
+        );
         let previous_hook: Arc<Hook> = Arc::new(std::panic::take_hook());
         let report_panic = Arc::clone(&previous_hook);
         // Leave the alternate screen first, or the panic message would vanish with it.
@@ -38,9 +41,18 @@ impl Screen {
             leave();
             report_panic(info);
         }));
-        let screen = Self { terminal, keyboard, colour, previous_hook };
-        execute!(io::stdout(), EnterAlternateScreen, terminal::Clear(terminal::ClearType::All))
-            .map_err(failure)?;
+        let screen = Self {
+            terminal,
+            keyboard,
+            colour,
+            previous_hook,
+        };
+        execute!(
+            io::stdout(),
+            EnterAlternateScreen,
+            terminal::Clear(terminal::ClearType::All)
+        )
+        .map_err(failure)?;
         Ok(screen)
     }
 
@@ -55,10 +67,16 @@ impl Screen {
         let drawn = self.terminal.draw(|frame| {
             draw(frame);
             if !self.colour {
-                frame.buffer_mut().content.iter_mut().for_each(|cell| cell.fg = Color::Reset);
+                frame
+                    .buffer_mut()
+                    .content
+                    .iter_mut()
+                    .for_each(|cell| cell.fg = Color::Reset);
             }
         });
-        drawn.and_then(|_| execute!(io::stdout(), EndSynchronizedUpdate)).map_err(failure)
+        drawn
+            .and_then(|_| execute!(io::stdout(), EndSynchronizedUpdate))
+            .map_err(failure)
     }
 
     /// Returns `None` for other events, such as a resize.
@@ -76,8 +94,12 @@ impl Screen {
             KeyCode::Char('c') => key.modifiers.contains(KeyModifiers::CONTROL),
             code => matches!(code, KeyCode::Enter | KeyCode::Esc | KeyCode::Char('q')),
         }) {}
-        execute!(io::stdout(), cursor::MoveToColumn(0), terminal::Clear(terminal::ClearType::CurrentLine))
-            .map_err(failure)
+        execute!(
+            io::stdout(),
+            cursor::MoveToColumn(0),
+            terminal::Clear(terminal::ClearType::CurrentLine)
+        )
+        .map_err(failure)
     }
 }
 
@@ -107,7 +129,10 @@ impl Keyboard {
         match self.0.next().await {
             Some(Ok(Event::Key(key))) if key.kind != KeyEventKind::Release => Ok(Some(key)),
             Some(Ok(_)) => Ok(None),
-            Some(Err(_)) | None => Err(Error::new(ExitStatus::Interrupted, "the terminal was closed")),
+            Some(Err(_)) | None => Err(Error::new(
+                ExitStatus::Interrupted,
+                "the terminal was closed",
+            )),
         }
     }
 }
@@ -121,10 +146,19 @@ impl Drop for Keyboard {
 
 /// Restores the terminal. It is safe to call this twice.
 fn leave() {
-    let _ = execute!(io::stdout(), EndSynchronizedUpdate, LeaveAlternateScreen, cursor::Show);
+    let _ = execute!(
+        io::stdout(),
+        EndSynchronizedUpdate,
+        LeaveAlternateScreen,
+        cursor::Show
+    );
     let _ = terminal::disable_raw_mode();
 }
 
 fn failure(error: io::Error) -> Error {
-    Error::new(ExitStatus::Output, "could not use the terminal in full-screen mode").because(error)
+    Error::new(
+        ExitStatus::Output,
+        "could not use the terminal in full-screen mode",
+    )
+    .because(error)
 }

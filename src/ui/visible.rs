@@ -14,7 +14,11 @@ pub(super) struct Visible<W: Write> {
 
 impl<W: Write> Visible<W> {
     pub(super) fn new(out: W, on_terminal: bool) -> Self {
-        Self { out, on_terminal, line: Vec::new() }
+        Self {
+            out,
+            on_terminal,
+            line: Vec::new(),
+        }
     }
 
     /// Bypasses escaping for tables, which escape their cells before adding colours.
@@ -30,7 +34,8 @@ impl<W: Write> Visible<W> {
     }
 
     fn show(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.out.write_all(escape_lines(&String::from_utf8_lossy(bytes)).as_bytes())
+        self.out
+            .write_all(escape_lines(&String::from_utf8_lossy(bytes)).as_bytes())
     }
 }
 
@@ -90,7 +95,10 @@ mod tests {
 
     #[test]
     fn line_endings_are_kept_and_a_lone_carriage_return_is_escaped() {
-        assert_eq!(shown(&[b"a,b\r", b"\nc\rd\te\r\n"]), "a,b\r\nc\\u000dd\te\r\n");
+        assert_eq!(
+            shown(&[b"a,b\r", b"\nc\rd\te\r\n"]),
+            "a,b\r\nc\\u000dd\te\r\n"
+        );
     }
 
     #[test]
@@ -100,7 +108,9 @@ mod tests {
 
     #[test]
     fn a_character_that_is_split_across_writes_stays_intact() {
-        let [first, second] = "é".as_bytes() else { unreachable!("two bytes") };
+        let [first, second] = "é".as_bytes() else {
+            unreachable!("two bytes")
+        };
         assert_eq!(shown(&[&[*first], &[*second]]), "é");
     }
 }

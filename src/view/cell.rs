@@ -21,7 +21,10 @@ impl Rows {
     /// Works out the cells of nested rows. `fields` are those that were given to [`Column::nested`].
     pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
         let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
-        Self { columns: fields.columns(), rows: rows.into_iter().map(|row| cells(row.borrow())).collect() }
+        Self {
+            columns: fields.columns(),
+            rows: rows.into_iter().map(|row| cells(row.borrow())).collect(),
+        }
     }
 }
 

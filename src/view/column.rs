@@ -64,7 +64,10 @@ impl Column {
 
     /// A column whose cells are rows themselves.
     pub const fn nested(key: &'static str, doc: &'static str, fields: &'static dyn Fields) -> Self {
-        Self { nested: Some(fields), ..Self::new(key, doc) }
+        Self {
+            nested: Some(fields),
+            ..Self::new(key, doc)
+        }
     }
 
     /// The columns of the rows inside its cells. Empty for a column of plain values.
@@ -80,17 +83,26 @@ impl Column {
     /// Declares that the column's cells need an extra lookup.
     #[must_use]
     pub const fn needs(self, lookup: Lookup) -> Self {
-        Self { lookup: Some(lookup), ..self }
+        Self {
+            lookup: Some(lookup),
+            ..self
+        }
     }
 
     /// The column `service`, there only when a read covers several services.
     pub const fn service() -> Self {
-        Self { per_service: true, ..Self::new("service", "schema of the service the row belongs to") }
+        Self {
+            per_service: true,
+            ..Self::new("service", "schema of the service the row belongs to")
+        }
     }
 
     #[must_use]
     pub const fn labelled(self, label: &'static str) -> Self {
-        Self { label: Some(label), ..self }
+        Self {
+            label: Some(label),
+            ..self
+        }
     }
 
     #[must_use]
@@ -131,43 +143,64 @@ impl Column {
 
     #[must_use]
     pub const fn right(self) -> Self {
-        Self { right: true, ..self }
+        Self {
+            right: true,
+            ..self
+        }
     }
 
     /// Never truncates the text. Use this for explanations.
     #[must_use]
     pub const fn whole(self) -> Self {
-        Self { whole: true, ..self }
+        Self {
+            whole: true,
+            ..self
+        }
     }
 
     /// Moves the text to one line below its row if it does not fit. Use this for errors, whose first words matter most.
     #[must_use]
     pub const fn below(self) -> Self {
-        Self { below: true, ..self }
+        Self {
+            below: true,
+            ..self
+        }
     }
 
     /// Marks future times, so that tables show infinity as `never`.
     #[must_use]
     pub const fn ahead(self) -> Self {
-        Self { ahead: true, ..self }
+        Self {
+            ahead: true,
+            ..self
+        }
     }
 
     /// Drops this column first when the table does not fit.
     #[must_use]
     pub const fn spare(self) -> Self {
-        Self { need: Need::Least, ..self }
+        Self {
+            need: Need::Least,
+            ..self
+        }
     }
 
     /// Drops this column after the [`spare`](Self::spare) ones when the table does not fit.
     #[must_use]
     pub const fn spare_last(self) -> Self {
-        Self { need: Need::Less, ..self }
+        Self {
+            need: Need::Less,
+            ..self
+        }
     }
 
     /// Hides the .NET namespace on a terminal.
     #[must_use]
     pub const fn type_name(self) -> Self {
-        Self { type_name: true, ..self }
+        Self {
+            type_name: true,
+            ..self
+        }
     }
 
     /// Restricts `-o ids` to rows with one of these values, because the next command will act on those ids.
@@ -178,7 +211,10 @@ impl Column {
 
     #[must_use]
     pub const fn drawn(self) -> Self {
-        Self { drawn: true, ..self }
+        Self {
+            drawn: true,
+            ..self
+        }
     }
 }
 

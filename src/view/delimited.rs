@@ -8,12 +8,26 @@ use super::json;
 use crate::domain::tools::amount::Amount;
 
 pub fn heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
-    line(out, visible.iter().map(|&index| columns[index].key.to_owned()))
+    line(
+        out,
+        visible.iter().map(|&index| columns[index].key.to_owned()),
+    )
 }
 
 /// Writes one row. `exact` turns off formula escaping.
-pub fn record(out: &mut dyn Write, visible: &[usize], cells: &[Cell], exact: bool) -> io::Result<()> {
-    let field = |cell: &Cell| if exact { json::plain(cell) } else { harmless(cell) };
+pub fn record(
+    out: &mut dyn Write,
+    visible: &[usize],
+    cells: &[Cell],
+    exact: bool,
+) -> io::Result<()> {
+    let field = |cell: &Cell| {
+        if exact {
+            json::plain(cell)
+        } else {
+            harmless(cell)
+        }
+    };
     line(out, visible.iter().map(|&index| field(&cells[index])))
 }
 
@@ -40,7 +54,9 @@ pub fn id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
 }
 
 fn line(out: &mut dyn Write, fields: impl Iterator<Item = String>) -> io::Result<()> {
-    let mut writer = csv::WriterBuilder::new().terminator(csv::Terminator::CRLF).from_writer(out);
+    let mut writer = csv::WriterBuilder::new()
+        .terminator(csv::Terminator::CRLF)
+        .from_writer(out);
     writer.write_record(fields).map_err(io::Error::from)?;
     writer.flush()
 }
@@ -55,14 +71,22 @@ mod tests {
     fn written(cell: Cell, exact: bool) -> String {
         let mut out = Vec::new();
         record(&mut out, &[0], &[cell], exact).unwrap();
-        String::from_utf8(out).unwrap().trim_end_matches("\r\n").to_owned()
+        String::from_utf8(out)
+            .unwrap()
+            .trim_end_matches("\r\n")
+            .to_owned()
     }
 
     #[test]
     fn a_text_that_a_spreadsheet_would_run_stays_text() {
         for text in ["=1+1", "+cmd", "-2+3", "@SUM(A1)", "\t=1", "\r=1", " =1"] {
             let plain = |text: &str| text.replace(['"', '\''], "");
-            assert!(written(text.into(), false).trim_start_matches('"').starts_with('\''), "{text:?}");
+            assert!(
+                written(text.into(), false)
+                    .trim_start_matches('"')
+                    .starts_with('\''),
+                "{text:?}"
+            );
             assert_eq!(plain(&written(text.into(), true)), text);
             assert_eq!(plain(&written(json!(text).into(), false)), text);
         }

@@ -20,11 +20,19 @@ pub struct Family {
 
 impl Family {
     pub const fn gauge(name: &'static str, help: &'static str) -> Self {
-        Self { name, help, behaviour: Behaviour::Gauge }
+        Self {
+            name,
+            help,
+            behaviour: Behaviour::Gauge,
+        }
     }
 
     pub const fn counter(name: &'static str, help: &'static str) -> Self {
-        Self { name, help, behaviour: Behaviour::Counter }
+        Self {
+            name,
+            help,
+            behaviour: Behaviour::Counter,
+        }
     }
 }
 
@@ -45,7 +53,10 @@ pub struct Exposition {
 impl Exposition {
     /// Adds the samples of another exposition of the same families.
     pub fn append(&mut self, other: &Self) {
-        self.samples.iter_mut().zip(&other.samples).for_each(|(own, more)| own.push_str(more));
+        self.samples
+            .iter_mut()
+            .zip(&other.samples)
+            .for_each(|(own, more)| own.push_str(more));
         self.comments.extend_from_slice(&other.comments);
     }
 
@@ -61,27 +72,38 @@ impl Exposition {
     /// Adds labels to every sample.
     #[must_use]
     pub fn labelled(self, labels: Labels<'_>) -> Self {
-        Self { common: written(labels).collect(), ..self }
+        Self {
+            common: written(labels).collect(),
+            ..self
+        }
     }
 
     /// Adds a sample. Do not call this for a value that is unknown, so that the sample is missing instead of wrong.
     pub fn add(&mut self, family: &'static str, labels: Labels<'_>, value: f64) {
         let place = self.families.iter().position(|known| known.name == family);
         debug_assert!(place.is_some(), "no family is called {family}");
-        let Some(samples) = place.and_then(|place| self.samples.get_mut(place)) else { return };
+        let Some(samples) = place.and_then(|place| self.samples.get_mut(place)) else {
+            return;
+        };
         let labels: Vec<String> = self.common.iter().cloned().chain(written(labels)).collect();
         let _ = writeln!(samples, "{family}{{{}}} {value}", labels.join(","));
     }
 
-    #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
+    #[allow(
+        clippy::cast_precision_loss,
+        reason = "counts of rows are far below 2^53"
+    )]
     pub fn count(&mut self, family: &'static str, labels: Labels<'_>, count: i64) {
         self.add(family, labels, count as f64);
     }
 
     /// Renders the metrics, omitting families without samples.
     pub fn text(&self) -> String {
-        let mut text: String =
-            self.comments.iter().map(|line| format!("# {}\n", escaped(line, false))).collect();
+        let mut text: String = self
+            .comments
+            .iter()
+            .map(|line| format!("# {}\n", escaped(line, false)))
+            .collect();
         for (family, samples) in self.families.iter().zip(&self.samples) {
             if !samples.is_empty() {
                 let behaviour = match family.behaviour {
@@ -89,7 +111,10 @@ impl Exposition {
                     Behaviour::Counter => "counter",
                 };
                 let (name, help) = (family.name, escaped(family.help, false));
-                let _ = write!(text, "# HELP {name} {help}\n# TYPE {name} {behaviour}\n{samples}");
+                let _ = write!(
+                    text,
+                    "# HELP {name} {help}\n# TYPE {name} {behaviour}\n{samples}"
+                );
             }
         }
         text
@@ -97,20 +122,29 @@ impl Exposition {
 }
 
 fn written(labels: Labels<'_>) -> impl Iterator<Item = String> {
-    labels.iter().map(|(name, value)| format!("{name}=\"{}\"", escaped(value, true)))
+    labels
+        .iter()
+        .map(|(name, value)| format!("{name}=\"{}\"", escaped(value, true)))
 }
 
 fn escaped(text: &str, quotes: bool) -> String {
     let text = text.replace('\\', r"\\").replace('\n', r"\n");
-    if quotes { text.replace('"', "\\\"") } else { text }
+    if quotes {
+        text.replace('"', "\\\"")
+    } else {
+        text
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const FAMILIES: &[Family] =
-        &[Family::gauge("a", "all\\ of\nit"), Family::gauge("b", "none"), Family::counter("c_total", "c")];
+    const FAMILIES: &[Family] = &[
+        Family::gauge("a", "all\\ of\nit"),
+        Family::gauge("b", "none"),
+        Family::counter("c_total", "c"),
+    ];
 
     #[test]
     fn samples_are_grouped_by_family_and_labels_are_escaped() {

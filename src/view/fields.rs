@@ -32,14 +32,23 @@ pub fn markdown(kinds: &[Outline]) -> String {
 
 /// Describes which rows `-o ids` prints, if not all.
 fn ids_of(kind: &Outline) -> String {
-    let narrowed = kind.columns.iter().filter(|column| !column.ids_of.is_empty());
-    narrowed.map(|column| format!(" where `{}` is {}", column.key, column.ids_of.join(" or "))).collect()
+    let narrowed = kind
+        .columns
+        .iter()
+        .filter(|column| !column.ids_of.is_empty());
+    narrowed
+        .map(|column| format!(" where `{}` is {}", column.key, column.ids_of.join(" or ")))
+        .collect()
 }
 
 fn fields(text: &mut String, prefix: &str, columns: &[Column]) {
     for column in columns.iter().filter(|column| !column.drawn) {
         let _ = writeln!(text, "| `{prefix}{}` | {} |", column.key, column.doc);
-        fields(text, &format!("{prefix}{}[].", column.key), &column.nested_columns());
+        fields(
+            text,
+            &format!("{prefix}{}[].", column.key),
+            &column.nested_columns(),
+        );
     }
 }
 

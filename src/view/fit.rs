@@ -26,12 +26,19 @@ pub struct WidthRequest {
 
 /// The minimum width of a text.
 pub fn least(width: usize, is_sentence: bool) -> usize {
-    if is_sentence { width.min(SHORTEST) } else { width }
+    if is_sentence {
+        width.min(SHORTEST)
+    } else {
+        width
+    }
 }
 
 /// The total width of these columns, including gaps.
 pub fn total(widths: impl Iterator<Item = usize>) -> usize {
-    widths.map(|width| width + GAP).sum::<usize>().saturating_sub(GAP)
+    widths
+        .map(|width| width + GAP)
+        .sum::<usize>()
+        .saturating_sub(GAP)
 }
 
 /// Assigns each column a width, or `None` if it is dropped.
@@ -40,7 +47,12 @@ pub fn total(widths: impl Iterator<Item = usize>) -> usize {
 /// mandatory columns do not fit, the table overflows the terminal.
 pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
     let mut order: Vec<usize> = (0..requests.len()).collect();
-    order.sort_by_key(|&at| (Reverse(requests[at].need), requests[at].least == requests[at].width));
+    order.sort_by_key(|&at| {
+        (
+            Reverse(requests[at].need),
+            requests[at].least == requests[at].width,
+        )
+    });
     let mut widths = vec![None; requests.len()];
     let mut room = terminal + GAP;
     for at in order {
@@ -51,7 +63,10 @@ pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
         }
     }
     while total(widths.iter().flatten().copied()) > terminal {
-        let long = widths.iter_mut().zip(requests).filter(|(width, request)| **width > Some(request.least));
+        let long = widths
+            .iter_mut()
+            .zip(requests)
+            .filter(|(width, request)| **width > Some(request.least));
         match long.max_by_key(|(width, _)| **width) {
             Some((width, _)) => *width = width.map(|width| width - 1),
             None => break,
@@ -70,11 +85,17 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let (text, command) = text
         .match_indices(": ")
         .map(|(colon, _)| (&text[..=colon], text[colon + 1..].trim_start()))
-        .find(|(_, rest)| rest.split_once(' ').is_some_and(|(first, _)| NAMES.contains(&first)))
+        .find(|(_, rest)| {
+            rest.split_once(' ')
+                .is_some_and(|(first, _)| NAMES.contains(&first))
+        })
         .map_or((text, None), |(label, command)| (label, Some(command)));
     let mut lines: Vec<String> = Vec::new();
     for word in words(text).into_iter().chain(command.map(str::to_owned)) {
-        match lines.last_mut().filter(|line| line.width() + 1 + word.width() <= width) {
+        match lines
+            .last_mut()
+            .filter(|line| line.width() + 1 + word.width() <= width)
+        {
             Some(line) => *line = format!("{line} {word}"),
             None => lines.push(word),
         }
@@ -109,7 +130,9 @@ pub fn short_type(name: &str) -> &str {
 
 /// Strips the namespace from a .NET exception, leaving `TimeoutException: no answer`.
 pub fn short_error(text: &str) -> &str {
-    let end = text.find(|c: char| !c.is_alphanumeric() && !"._+".contains(c)).unwrap_or(text.len());
+    let end = text
+        .find(|c: char| !c.is_alphanumeric() && !"._+".contains(c))
+        .unwrap_or(text.len());
     let (name, rest) = text.split_at(end);
     let begin = name.rfind(['.', '+']).map_or(0, |dot| dot + 1);
     let exception = name[begin..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
@@ -134,17 +157,32 @@ mod tests {
             request(20, 20, Less),
             request(14, 14, Most),
         ];
-        assert_eq!(fit(&requests, 100), [Some(10), Some(36), Some(12), Some(20), Some(14)]);
-        assert_eq!(fit(&requests, 90), [Some(10), Some(36), None, Some(20), Some(14)]);
-        assert_eq!(fit(&requests, 70), [Some(10), Some(36), None, None, Some(14)]);
+        assert_eq!(
+            fit(&requests, 100),
+            [Some(10), Some(36), Some(12), Some(20), Some(14)]
+        );
+        assert_eq!(
+            fit(&requests, 90),
+            [Some(10), Some(36), None, Some(20), Some(14)]
+        );
+        assert_eq!(
+            fit(&requests, 70),
+            [Some(10), Some(36), None, None, Some(14)]
+        );
         assert_eq!(fit(&requests, 30), [None, Some(36), None, None, None]);
-        assert_eq!(fit(&[request(36, 36, Most), request(80, 24, Most)], 40), [None, Some(40)]);
+        assert_eq!(
+            fit(&[request(36, 36, Most), request(80, 24, Most)], 40),
+            [None, Some(40)]
+        );
     }
 
     #[test]
     fn sentences_are_shortened_the_widest_first_before_a_column_goes() {
-        let requests =
-            [request(36, 36, Need::Always), request(80, 24, Need::Most), request(30, 24, Need::Least)];
+        let requests = [
+            request(36, 36, Need::Always),
+            request(80, 24, Need::Most),
+            request(30, 24, Need::Least),
+        ];
         assert_eq!(fit(&requests, 100), [Some(36), Some(30), Some(30)]);
         assert_eq!(fit(&requests, 88), [Some(36), Some(24), Some(24)]);
         assert_eq!(fit(&requests, 80), [Some(36), Some(42), None]);
@@ -153,10 +191,19 @@ mod tests {
     #[test]
     fn a_command_behind_a_colon_has_a_line_of_its_own_where_it_does_not_fit() {
         let command = "whizbang undo 019e0000 --reason '..'";
-        assert_eq!(wrap(&format!("take back: {command}"), 60), [format!("take back: {command}")]);
-        assert_eq!(wrap(&format!("take back: {command}"), 40), ["take back:", command]);
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 60),
+            [format!("take back: {command}")]
+        );
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 40),
+            ["take back:", command]
+        );
         let command = command.replace("whizbang", "whizbang-ops");
-        assert_eq!(wrap(&format!("take back: {command}"), 40), ["take back:", &command]);
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 40),
+            ["take back:", &command]
+        );
         assert_eq!(
             wrap("more of these rows follow: --after '1~2'", 38),
             ["more of these rows follow:", "--after '1~2'"]
@@ -187,10 +234,19 @@ mod tests {
     #[test]
     fn a_short_error_has_no_namespace() {
         for (text, short) in [
-            ("Npgsql.PostgresException (0x80004005): 23505", "PostgresException (0x80004005): 23505"),
-            ("System.TimeoutException: no answer. Again", "TimeoutException: no answer. Again"),
+            (
+                "Npgsql.PostgresException (0x80004005): 23505",
+                "PostgresException (0x80004005): 23505",
+            ),
+            (
+                "System.TimeoutException: no answer. Again",
+                "TimeoutException: no answer. Again",
+            ),
             ("broker.example.com: refused", "broker.example.com: refused"),
-            ("MaxAttemptsExceeded: gave up", "MaxAttemptsExceeded: gave up"),
+            (
+                "MaxAttemptsExceeded: gave up",
+                "MaxAttemptsExceeded: gave up",
+            ),
             ("no route", "no route"),
             ("", ""),
         ] {

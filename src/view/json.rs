@@ -17,7 +17,11 @@ pub struct Object<'a> {
 impl Serialize for Object<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
-        for &index in self.visible.iter().filter(|&&index| !self.columns[index].drawn) {
+        for &index in self
+            .visible
+            .iter()
+            .filter(|&&index| !self.columns[index].drawn)
+        {
             map.serialize_entry(self.columns[index].key, &self.cells[index])?;
         }
         map.end()
@@ -51,7 +55,11 @@ impl Serialize for Rows {
         let visible: Vec<usize> = (0..self.columns.len()).collect();
         let mut seq = serializer.serialize_seq(Some(self.rows.len()))?;
         for cells in &self.rows {
-            seq.serialize_element(&Object { columns: &self.columns, visible: &visible, cells })?;
+            seq.serialize_element(&Object {
+                columns: &self.columns,
+                visible: &visible,
+                cells,
+            })?;
         }
         seq.end()
     }
@@ -65,7 +73,8 @@ pub fn plain(cell: &Cell) -> String {
         Cell::Raw(value) => value.get().to_owned(),
         cell => {
             let json = serde_json::to_value(cell).unwrap_or_default();
-            json.as_str().map_or_else(|| json.to_string(), str::to_owned)
+            json.as_str()
+                .map_or_else(|| json.to_string(), str::to_owned)
         }
     }
 }

@@ -56,8 +56,24 @@ pub struct Kind<R: 'static> {
 
 impl<R> Kind<R> {
     pub fn outline(&self) -> Outline {
-        let Self { name, version, doc, columns, id, shape, summary } = *self;
-        Outline { name, version, doc, columns: columns.columns(), id, shape, summary }
+        let Self {
+            name,
+            version,
+            doc,
+            columns,
+            id,
+            shape,
+            summary,
+        } = *self;
+        Outline {
+            name,
+            version,
+            doc,
+            columns: columns.columns(),
+            id,
+            shape,
+            summary,
+        }
     }
 }
 
@@ -98,7 +114,10 @@ impl<T> InService<T> {
     pub const SERVICE: Field<Self> = Column::service().shows(|row| row.service.as_str().into());
 
     pub fn new(service: impl Into<String>, row: T) -> Self {
-        Self { service: service.into(), row }
+        Self {
+            service: service.into(),
+            row,
+        }
     }
 }
 

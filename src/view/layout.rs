@@ -73,7 +73,11 @@ impl Layout {
             _ => visible.contains(&index),
         };
         let used = outline.columns.iter().enumerate().map(is_used).collect();
-        Ok(Shown { outline, visible, used })
+        Ok(Shown {
+            outline,
+            visible,
+            used,
+        })
     }
 
     fn visible(&self, kind: &Outline) -> Result<Vec<usize>> {
@@ -85,7 +89,9 @@ impl Layout {
                         _ => !column.drawn,
                     }
             };
-            return Ok((0..kind.columns.len()).filter(|&index| shown(&kind.columns[index])).collect());
+            return Ok((0..kind.columns.len())
+                .filter(|&index| shown(&kind.columns[index]))
+                .collect());
         };
         keys.iter()
             .map(|key| {
@@ -118,6 +124,8 @@ impl Shown {
     /// One cell for each column of `kind`. Cells that nobody sees stay empty.
     pub(super) fn cells<R>(&self, kind: &Kind<R>, row: &R) -> Vec<Cell> {
         let fields = kind.columns.iter().zip(&self.used);
-        fields.map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None }).collect()
+        fields
+            .map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None })
+            .collect()
     }
 }

@@ -17,11 +17,13 @@ pub fn text(line: &str) -> String {
     let parts = if is_marked { parts } else { vec![&*line] };
     let parts = parts.into_iter().zip([false, true].into_iter().cycle());
     parts
-        .map(
-            |(part, is_code)| {
-                if is_code { code(part) } else { part.split_inclusive(' ').map(word).collect() }
-            },
-        )
+        .map(|(part, is_code)| {
+            if is_code {
+                code(part)
+            } else {
+                part.split_inclusive(' ').map(word).collect()
+            }
+        })
         .collect()
 }
 
@@ -36,8 +38,10 @@ fn word(word: &str) -> String {
         return format!("{}{}", code(bare), &word[bare.len()..]);
     }
     let letters: Vec<char> = word.chars().collect();
-    let is_letter =
-        |at: Option<usize>| at.and_then(|at| letters.get(at)).is_some_and(|c| c.is_alphanumeric());
+    let is_letter = |at: Option<usize>| {
+        at.and_then(|at| letters.get(at))
+            .is_some_and(|c| c.is_alphanumeric())
+    };
     let mut escaped = String::new();
     for (at, letter) in letters.iter().enumerate() {
         let is_markup = match letter {
@@ -63,14 +67,22 @@ pub fn block(title: &str, language: &str, content: &str) -> String {
     match content.trim_end() {
         "" => String::new(),
         content => {
-            format!("\n**{title}**\n\n{0}{language}\n{1}\n{0}\n", fence(content, 3), escape_lines(content))
+            format!(
+                "\n**{title}**\n\n{0}{language}\n{1}\n{0}\n",
+                fence(content, 3),
+                escape_lines(content)
+            )
         }
     }
 }
 
 /// A run of backquotes that doesn't occur in the content.
 fn fence(content: &str, least: usize) -> String {
-    let longest = content.split(|c| c != '`').map(str::len).max().unwrap_or_default();
+    let longest = content
+        .split(|c| c != '`')
+        .map(str::len)
+        .max()
+        .unwrap_or_default();
     "`".repeat(least.max(longest + 1))
 }
 
@@ -79,42 +91,82 @@ pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<St
     let line = |cells: Vec<String>| {
         format!(
             "| {} |\n",
-            cells.iter().map(|cell| cell.trim().replace('|', r"\|")).collect::<Vec<_>>().join(" | ")
+            cells
+                .iter()
+                .map(|cell| cell.trim().replace('|', r"\|"))
+                .collect::<Vec<_>>()
+                .join(" | ")
         )
     };
-    let names = headings.iter().map(|heading| heading.as_ref().trim_end_matches(':').to_owned());
-    let rules =
-        headings.iter().map(|heading| if heading.as_ref().ends_with(':') { "--:" } else { "---" }.to_owned());
-    [names.collect(), rules.collect()].into_iter().chain(rows).map(line).collect()
+    let names = headings
+        .iter()
+        .map(|heading| heading.as_ref().trim_end_matches(':').to_owned());
+    let rules = headings.iter().map(|heading| {
+        if heading.as_ref().ends_with(':') {
+            "--:"
+        } else {
+            "---"
+        }
+        .to_owned()
+    });
+    [names.collect(), rules.collect()]
+        .into_iter()
+        .chain(rows)
+        .map(line)
+        .collect()
 }
 
-pub(super) fn report(kind: &Outline, visible: &[usize], rows: &[Vec<Cell>], layout: &Layout) -> String {
+pub(super) fn report(
+    kind: &Outline,
+    visible: &[usize],
+    rows: &[Vec<Cell>],
+    layout: &Layout,
+) -> String {
     // "5m ago" would be wrong by the time somebody reads it.
-    let layout = &Layout { absolute: true, width: None, ..layout.clone() };
+    let layout = &Layout {
+        absolute: true,
+        width: None,
+        ..layout.clone()
+    };
     match kind.shape {
         _ if rows.is_empty() => format!("{}\n", nothing(kind)),
         Shape::List | Shape::Advice => list(&kind.columns, visible, rows, layout),
         Shape::Record | Shape::Report(_) => {
-            let records =
-                rows.iter().map(|row| record(&kind.columns, &shown(kind, visible, row, layout), row, layout));
+            let records = rows.iter().map(|row| {
+                record(
+                    &kind.columns,
+                    &shown(kind, visible, row, layout),
+                    row,
+                    layout,
+                )
+            });
             records.collect::<Vec<_>>().join("\n---\n\n")
         }
     }
 }
 
 fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layout) -> String {
-    let is_filled =
-        |&index: &usize| layout.columns.is_some() || rows.iter().any(|row| !is_nothing(&row[index]));
+    let is_filled = |&index: &usize| {
+        layout.columns.is_some() || rows.iter().any(|row| !is_nothing(&row[index]))
+    };
     let visible: Vec<usize> = visible.iter().copied().filter(is_filled).collect();
-    let heading =
-        |&index: &usize| format!("{}{}", columns[index].label(), if columns[index].right { ":" } else { "" });
+    let heading = |&index: &usize| {
+        format!(
+            "{}{}",
+            columns[index].label(),
+            if columns[index].right { ":" } else { "" }
+        )
+    };
     let cells = |row: &Vec<Cell>| {
         visible
             .iter()
             .map(|&index| value(&row[index], &short(&columns[index], &row[index], layout)))
             .collect()
     };
-    table(&visible.iter().map(heading).collect::<Vec<_>>(), rows.iter().map(cells))
+    table(
+        &visible.iter().map(heading).collect::<Vec<_>>(),
+        rows.iter().map(cells),
+    )
 }
 
 fn value(cell: &Cell, line: &str) -> String {
@@ -127,7 +179,11 @@ fn value(cell: &Cell, line: &str) -> String {
 }
 
 fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) -> String {
-    let mut visible: Vec<usize> = visible.iter().copied().filter(|&index| !is_nothing(&row[index])).collect();
+    let mut visible: Vec<usize> = visible
+        .iter()
+        .copied()
+        .filter(|&index| !is_nothing(&row[index]))
+        .collect();
     visible.sort_by_key(|&index| !columns[index].lead);
     let (mut headline, mut facts, mut sections) = (String::new(), String::new(), String::new());
     for index in visible {
@@ -135,13 +191,21 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         match cell {
             Cell::Rows(Rows { rows, .. }) if rows.is_empty() => {}
             Cell::Rows(Rows { columns, rows }) => {
-                let nested: Vec<usize> =
-                    (0..columns.len()).filter(|&at| layout.wide || !columns[at].wide).collect();
-                let layout = &Layout { columns: None, ..layout.clone() };
+                let nested: Vec<usize> = (0..columns.len())
+                    .filter(|&at| layout.wide || !columns[at].wide)
+                    .collect();
+                let layout = &Layout {
+                    columns: None,
+                    ..layout.clone()
+                };
                 sections += &format!("\n**{label}**\n\n{}", list(columns, &nested, rows, layout));
             }
             Cell::Json(json) => {
-                sections += &block(&label, "json", &serde_json::to_string_pretty(json).unwrap_or_default())
+                sections += &block(
+                    &label,
+                    "json",
+                    &serde_json::to_string_pretty(json).unwrap_or_default(),
+                )
             }
             Cell::Text(lines) if lines.contains('\n') => sections += &block(&label, "", lines),
             _ => {
@@ -177,7 +241,10 @@ mod tests {
 
     #[test]
     fn a_fence_in_the_content_does_not_end_the_block() {
-        assert_eq!(block("Error", "", "a\n```\nb\n"), "\n**Error**\n\n````\na\n```\nb\n````\n");
+        assert_eq!(
+            block("Error", "", "a\n```\nb\n"),
+            "\n**Error**\n\n````\na\n```\nb\n````\n"
+        );
         assert_eq!(block("Nothing", "", " \n"), "");
     }
 }

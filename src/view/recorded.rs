@@ -20,22 +20,37 @@ pub struct Recorded {
 
 impl Recorded {
     /// The column that [`merge`](Self::merge) puts first.
-    pub const PROFILE: Column = Column::new("profile", "fleet profile that the row comes from").whole();
+    pub const PROFILE: Column =
+        Column::new("profile", "fleet profile that the row comes from").whole();
 
     pub(super) fn new(outline: Outline) -> Self {
         let (rows, places, summary) = Default::default();
-        Self { outline, rows, places, compare: |_, _| Ordering::Equal, page: None, summary }
+        Self {
+            outline,
+            rows,
+            places,
+            compare: |_, _| Ordering::Equal,
+            page: None,
+            summary,
+        }
     }
 
     pub fn of<R>(kind: &Kind<R>, rows: &[R]) -> Self {
         let cells = |row| kind.columns.iter().map(|field| (field.cell)(row)).collect();
-        Self { rows: rows.iter().map(cells).collect(), ..Self::new(kind.outline()) }
+        Self {
+            rows: rows.iter().map(cells).collect(),
+            ..Self::new(kind.outline())
+        }
     }
 
     /// Builds a merged report from rows that each name their profile.
     pub fn by_profile<R>(kind: &Kind<R>, rows: &[R], profile: fn(&R) -> Option<&str>) -> Self {
-        let part =
-            |row| (profile(row).unwrap_or_default().to_owned(), Self::of(kind, std::slice::from_ref(row)));
+        let part = |row| {
+            (
+                profile(row).unwrap_or_default().to_owned(),
+                Self::of(kind, std::slice::from_ref(row)),
+            )
+        };
         Self::merge(kind.outline(), rows.iter().map(part).collect())
     }
 
@@ -71,26 +86,43 @@ impl Recorded {
     }
 
     fn keep_first(&mut self, limit: u64, more: bool) {
-        debug_assert_eq!(self.places.len(), self.rows.len(), "each row of a page has a place");
+        debug_assert_eq!(
+            self.places.len(),
+            self.rows.len(),
+            "each row of a page has a place"
+        );
         let mut placed: Vec<_> = self.places.drain(..).zip(self.rows.drain(..)).collect();
         placed.sort_by(|(one, _), (other, _)| (self.compare)(one, other));
         let more = more || placed.len() as u64 > limit;
-        (self.places, self.rows) =
-            placed.into_iter().take(usize::try_from(limit).unwrap_or(usize::MAX)).unzip();
+        (self.places, self.rows) = placed
+            .into_iter()
+            .take(usize::try_from(limit).unwrap_or(usize::MAX))
+            .unzip();
         let next = self.places.last().filter(|_| more).map(Cursor::to_string);
-        self.page = Some(Page { limit, count: self.rows.len() as u64, next });
+        self.page = Some(Page {
+            limit,
+            count: self.rows.len() as u64,
+            next,
+        });
     }
 
     /// The report as it would be printed.
     pub fn render(self, layout: &Layout) -> Result<String> {
         let mut text = Vec::new();
-        let writer = Writer::new(&mut text, layout.choose(self.outline.clone())?, layout.clone());
-        self.write(writer).map_err(|error| Error::bug("a report could not be formatted").because(error))?;
+        let writer = Writer::new(
+            &mut text,
+            layout.choose(self.outline.clone())?,
+            layout.clone(),
+        );
+        self.write(writer)
+            .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
     pub fn write(self, mut writer: Writer<'_>) -> io::Result<()> {
-        self.rows.into_iter().try_for_each(|row| writer.cells(row))?;
+        self.rows
+            .into_iter()
+            .try_for_each(|row| writer.cells(row))?;
         writer.finish(self.page.as_ref(), &self.summary)
     }
 }

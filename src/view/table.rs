@@ -40,7 +40,13 @@ pub fn write(
                 if index > 0 {
                     writeln!(out)?;
                 }
-                record(out, &kind.columns, &shown(kind, visible, row, layout), row, layout)?;
+                record(
+                    out,
+                    &kind.columns,
+                    &shown(kind, visible, row, layout),
+                    row,
+                    layout,
+                )?;
             }
             Ok(())
         }
@@ -57,8 +63,15 @@ pub(super) fn nothing(kind: &Outline) -> String {
 }
 
 /// The columns to show for one record. That is all visible ones, unless the row is abbreviated.
-pub(super) fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
-    let Shape::Report(brief) = kind.shape else { return visible.to_vec() };
+pub(super) fn shown(
+    kind: &Outline,
+    visible: &[usize],
+    row: &[Cell],
+    layout: &Layout,
+) -> Vec<usize> {
+    let Shape::Report(brief) = kind.shape else {
+        return visible.to_vec();
+    };
     let deciding_column = kind.position(brief.by);
     let value = deciding_column.and_then(|index| match &row[index] {
         Cell::Text(text) => Some(text.as_str()),
@@ -86,8 +99,15 @@ struct Lane<'r> {
 impl<'r> Lane<'r> {
     fn new(column: &'r Column, index: usize, rows: &'r [Vec<Cell>], layout: &Layout) -> Self {
         let cells: Vec<&Cell> = rows.iter().map(|row| &row[index]).collect();
-        let texts = cells.iter().map(|cell| short(column, cell, layout)).collect();
-        Self { column, cells, texts }
+        let texts = cells
+            .iter()
+            .map(|cell| short(column, cell, layout))
+            .collect();
+        Self {
+            column,
+            cells,
+            texts,
+        }
     }
 
     /// Whether any row has a value in this column.
@@ -98,11 +118,18 @@ impl<'r> Lane<'r> {
     /// Whether this column's sentences move below their rows when the table does not fit.
     fn can_move_below(&self) -> bool {
         (self.column.whole || self.column.below)
-            && self.texts.iter().zip(&self.cells).any(|(text, cell)| is_sentence(cell, text))
+            && self
+                .texts
+                .iter()
+                .zip(&self.cells)
+                .any(|(text, cell)| is_sentence(cell, text))
     }
 
     fn width(&self) -> usize {
-        self.texts.iter().map(|text| text.width()).fold(self.column.heading().width(), usize::max)
+        self.texts
+            .iter()
+            .map(|text| text.width())
+            .fold(self.column.heading().width(), usize::max)
     }
 
     fn width_request(&self, layout: &Layout) -> WidthRequest {
@@ -118,7 +145,11 @@ impl<'r> Lane<'r> {
                 .zip(&self.cells)
                 .map(needs)
                 .fold(self.column.heading().width(), usize::max),
-            need: if stays { Need::Always } else { self.column.need },
+            need: if stays {
+                Need::Always
+            } else {
+                self.column.need
+            },
         }
     }
 }
@@ -132,8 +163,12 @@ fn list(
     layout: &Layout,
 ) -> io::Result<()> {
     let lanes = lanes(columns, visible, rows, layout);
-    let fits = layout.width.is_none_or(|width| total(lanes.iter().map(Lane::width)) <= width);
-    let (lanes_below, lanes) = lanes.into_iter().partition(|lane| !fits && lane.can_move_below());
+    let fits = layout
+        .width
+        .is_none_or(|width| total(lanes.iter().map(Lane::width)) <= width);
+    let (lanes_below, lanes) = lanes
+        .into_iter()
+        .partition(|lane| !fits && lane.can_move_below());
     draw(out, lanes, &Overflow::default(), &lanes_below, true, layout)
 }
 
@@ -146,12 +181,29 @@ fn advice(
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> io::Result<()> {
-    let last = columns.iter().rfind(|column| !column.wide).map(|column| column.key);
-    let lanes = lanes(columns, visible, rows, &Layout { wide: true, ..layout.clone() });
-    let (lanes_below, mut lanes): (Vec<_>, Vec<_>) =
-        lanes.into_iter().partition(|lane| Some(lane.column.key) == last);
-    let headed = layout.columns.is_some() || lanes.iter().filter(|lane| lane.column.right).count() > 1;
-    let rest = if headed { Overflow::default() } else { Overflow::of(&mut lanes, layout) };
+    let last = columns
+        .iter()
+        .rfind(|column| !column.wide)
+        .map(|column| column.key);
+    let lanes = lanes(
+        columns,
+        visible,
+        rows,
+        &Layout {
+            wide: true,
+            ..layout.clone()
+        },
+    );
+    let (lanes_below, mut lanes): (Vec<_>, Vec<_>) = lanes
+        .into_iter()
+        .partition(|lane| Some(lane.column.key) == last);
+    let headed =
+        layout.columns.is_some() || lanes.iter().filter(|lane| lane.column.right).count() > 1;
+    let rest = if headed {
+        Overflow::default()
+    } else {
+        Overflow::of(&mut lanes, layout)
+    };
     draw(out, lanes, &rest, &lanes_below, headed, layout)
 }
 
@@ -170,14 +222,23 @@ impl Overflow {
         let (Some(terminal), Some((last, before))) = (layout.width, lanes.split_last_mut()) else {
             return Self::default();
         };
-        let widest = |lane: &Lane<'_>| lane.texts.iter().map(|text| text.width()).max().unwrap_or_default();
+        let widest = |lane: &Lane<'_>| {
+            lane.texts
+                .iter()
+                .map(|text| text.width())
+                .max()
+                .unwrap_or_default()
+        };
         let from = before.iter().map(|lane| widest(lane) + GAP).sum();
         let lines = last.texts.iter_mut().map(|text| {
             let mut lines = wrap(text, terminal.saturating_sub(from)).into_iter();
             *text = lines.next().unwrap_or_default();
             lines.collect()
         });
-        Self { from, lines: lines.collect() }
+        Self {
+            from,
+            lines: lines.collect(),
+        }
     }
 }
 
@@ -188,21 +249,32 @@ fn lanes<'r>(
     rows: &'r [Vec<Cell>],
     layout: &Layout,
 ) -> Vec<Lane<'r>> {
-    let lanes = visible.iter().map(|&index| Lane::new(&columns[index], index, rows, layout));
-    lanes.filter(|lane| layout.columns.is_some() || lane.is_filled()).collect()
+    let lanes = visible
+        .iter()
+        .map(|&index| Lane::new(&columns[index], index, rows, layout));
+    lanes
+        .filter(|lane| layout.columns.is_some() || lane.is_filled())
+        .collect()
 }
 
 /// Drops and truncates columns as [`fit`] decides, and returns the names of those dropped. Pipes have no width limit.
 fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str> {
-    let Some(terminal) = layout.width else { return Vec::new() };
-    let requests: Vec<WidthRequest> = lanes.iter().map(|lane| lane.width_request(layout)).collect();
+    let Some(terminal) = layout.width else {
+        return Vec::new();
+    };
+    let requests: Vec<WidthRequest> = lanes
+        .iter()
+        .map(|lane| lane.width_request(layout))
+        .collect();
     let mut widths = fit(&requests, terminal).into_iter();
     let mut hidden = Vec::new();
     lanes.retain_mut(|lane| {
         let width = widths.next().flatten();
         match width {
             Some(width) => {
-                lane.texts.iter_mut().for_each(|text| *text = truncate_width(text, width).into_owned());
+                lane.texts
+                    .iter_mut()
+                    .for_each(|text| *text = truncate_width(text, width).into_owned());
             }
             None => hidden.push(lane.column.key),
         }
@@ -220,10 +292,22 @@ fn draw(
     headed: bool,
     layout: &Layout,
 ) -> io::Result<()> {
-    let hidden = if headed { fit_terminal(&mut lanes, layout) } else { Vec::new() };
-    let rows = lanes.iter().chain(lanes_below).map(|lane| lane.cells.len()).max().unwrap_or_default();
+    let hidden = if headed {
+        fit_terminal(&mut lanes, layout)
+    } else {
+        Vec::new()
+    };
+    let rows = lanes
+        .iter()
+        .chain(lanes_below)
+        .map(|lane| lane.cells.len())
+        .max()
+        .unwrap_or_default();
     let mut table = Table::new();
-    table.load_style(TableStyle::new()).enforce_styling().style_text_only();
+    table
+        .load_style(TableStyle::new())
+        .enforce_styling()
+        .style_text_only();
     if headed {
         table.set_header(lanes.iter().map(|lane| lane.column.heading()));
     }
@@ -253,17 +337,29 @@ fn draw(
         for line in rest.lines.get(row).into_iter().flatten() {
             writeln!(out, "{:1$}{line}", "", rest.from)?;
         }
-        let room = layout.width.map_or(usize::MAX, |width| width.saturating_sub(BELOW + 2));
+        let room = layout
+            .width
+            .map_or(usize::MAX, |width| width.saturating_sub(BELOW + 2));
         let texts_below = lanes_below.iter().flat_map(|lane| match lane.column.below {
             true if matches!(lane.cells[row], Cell::None) => Vec::new(),
             true => vec![truncate_width(&lane.texts[row], room).into_owned()],
             false => sentences(lane.cells[row], &lane.texts[row]),
         });
         // Never wrap a command, so that it can be copied.
-        let lines = texts_below
-            .flat_map(|line| if line.starts_with(program()) { vec![line] } else { wrap(&line, room) });
+        let lines = texts_below.flat_map(|line| {
+            if line.starts_with(program()) {
+                vec![line]
+            } else {
+                wrap(&line, room)
+            }
+        });
         for (index, line) in lines.enumerate() {
-            writeln!(out, "{:BELOW$}{} {line}", "", if index == 0 { ">" } else { " " })?;
+            writeln!(
+                out,
+                "{:BELOW$}{} {line}",
+                "",
+                if index == 0 { ">" } else { " " }
+            )?;
         }
     }
     if !hidden.is_empty() {
@@ -282,7 +378,10 @@ const BELOW: usize = 2;
 fn sentences(cell: &Cell, text: &str) -> Vec<String> {
     match cell {
         Cell::None => Vec::new(),
-        Cell::List(list) => list.iter().map(|line| escape_terminal(line).into_owned()).collect(),
+        Cell::List(list) => list
+            .iter()
+            .map(|line| escape_terminal(line).into_owned())
+            .collect(),
         _ => vec![text.to_owned()],
     }
 }
@@ -312,18 +411,33 @@ fn record(
     layout: &Layout,
 ) -> io::Result<()> {
     let is_rows = |index: &&usize| matches!(row[**index], Cell::Rows(_));
-    let mut scalars: Vec<_> =
-        visible.iter().filter(|index| !is_rows(index) && !is_nothing(&row[**index])).collect();
+    let mut scalars: Vec<_> = visible
+        .iter()
+        .filter(|index| !is_rows(index) && !is_nothing(&row[**index]))
+        .collect();
     scalars.sort_by_key(|&&index| !columns[index].lead);
-    let width = scalars.iter().map(|&&index| columns[index].label().len()).max().unwrap_or(0);
-    let room_after = |indent| layout.width.map_or(usize::MAX, |terminal| terminal.saturating_sub(indent));
+    let width = scalars
+        .iter()
+        .map(|&&index| columns[index].label().len())
+        .max()
+        .unwrap_or(0);
+    let room_after = |indent| {
+        layout
+            .width
+            .map_or(usize::MAX, |terminal| terminal.saturating_sub(indent))
+    };
     let room = room_after(width + 2);
     for &&index in &scalars {
         let key = &columns[index].label();
         match &row[index] {
             cell if key.is_empty() => {
                 let lines = wrap(&one_line(&columns[index], cell, layout), room_after(0));
-                writeln!(out, "{}{}", lines.join("\n"), if scalars.len() > 1 { "\n" } else { "" })?;
+                writeln!(
+                    out,
+                    "{}{}",
+                    lines.join("\n"),
+                    if scalars.len() > 1 { "\n" } else { "" }
+                )?;
             }
             Cell::Json(value) => {
                 writeln!(out, "{key}:")?;
@@ -346,14 +460,19 @@ fn record(
             }
             // Sentences get a line each, because commas would run them together.
             Cell::List(list) if list.iter().any(|item| item.contains(' ')) => {
-                let items = list.iter().flat_map(|item| wrap(&escape_terminal(item), room));
+                let items = list
+                    .iter()
+                    .flat_map(|item| wrap(&escape_terminal(item), room));
                 for (index, line) in items.enumerate() {
                     writeln!(out, "{:width$}  {line}", if index == 0 { key } else { "" })?;
                 }
             }
             cell => {
                 let tone = Tone::of(&columns[index], cell).filter(|_| layout.colour);
-                for (index, line) in wrap(&one_line(&columns[index], cell, layout), room).iter().enumerate() {
+                for (index, line) in wrap(&one_line(&columns[index], cell, layout), room)
+                    .iter()
+                    .enumerate()
+                {
                     let line = tone.map_or_else(|| line.clone(), |tone| tone.paint(line));
                     writeln!(out, "{:width$}  {line}", if index == 0 { key } else { "" })?;
                 }
@@ -361,8 +480,17 @@ fn record(
         }
     }
     for &index in visible.iter().filter(is_rows) {
-        if let Cell::Rows(Rows { columns: nested, rows }) = &row[index] {
-            writeln!(out, "\n{}{}", columns[index].label(), if rows.is_empty() { ": none" } else { ":" })?;
+        if let Cell::Rows(Rows {
+            columns: nested,
+            rows,
+        }) = &row[index]
+        {
+            writeln!(
+                out,
+                "\n{}{}",
+                columns[index].label(),
+                if rows.is_empty() { ": none" } else { ":" }
+            )?;
             if nested.len() == 1 {
                 // A heading would only repeat the line above.
                 for text in rows.iter().map(|row| one_line(&nested[0], &row[0], layout)) {
@@ -374,8 +502,9 @@ fn record(
                     }
                 }
             } else if !rows.is_empty() {
-                let shown: Vec<usize> =
-                    (0..nested.len()).filter(|&column| !nested[column].wide || layout.wide).collect();
+                let shown: Vec<usize> = (0..nested.len())
+                    .filter(|&column| !nested[column].wide || layout.wide)
+                    .collect();
                 list(out, nested, &shown, rows, layout)?;
             }
         }
@@ -490,7 +619,13 @@ mod tests {
 
     fn row(state: &str, message: &str) -> Vec<Cell> {
         let name = "Shop.Orders.Contracts.LoyaltyPointsGranted, Shop.Orders.Contracts";
-        vec![Uuid::from_u128(7).into(), state.into(), Cell::None, name.into(), message.into()]
+        vec![
+            Uuid::from_u128(7).into(),
+            state.into(),
+            Cell::None,
+            name.into(),
+            message.into(),
+        ]
     }
 
     const ID: &str = "00000000-0000-0000-0000-000000000007";
@@ -502,7 +637,8 @@ mod tests {
 
     #[test]
     fn long_sentences_move_below_their_rows_and_empty_columns_are_left_out() {
-        let long_text = "the carrier answers again, and what waited for it runs in the order of its stream";
+        let long_text =
+            "the carrier answers again, and what waited for it runs in the order of its stream";
         let shown = written(&[row("failed", long_text)], Some(80), false);
         let lines: Vec<&str> = shown.lines().map(str::trim_end).collect();
         assert_eq!(

@@ -46,8 +46,8 @@ impl Tone {
             | "at-most-once"
             | "interrupted"
             | "compensation-failed" => Some(Self::Act),
-            "warning" | "WARNING" | "unknown" | "UNKNOWN" | "refused" | "skipped" | "held" | "open"
-            | "awaiting-approval" | "planned" | "compensating" => Some(Self::Soon),
+            "warning" | "WARNING" | "unknown" | "UNKNOWN" | "refused" | "skipped" | "held"
+            | "open" | "awaiting-approval" | "planned" | "compensating" => Some(Self::Soon),
             "ok" | "OK" | "done" | "settled" | "holds" | "closed" | "resolved" | "recovered"
             | "recovering" | "succeeded" | "ended" | "running" | "retry-scheduled" | "retrying"
             | "scheduled" | "waiting" | "blocked" | "live-lease" | "leased" | "coalescing"

@@ -38,13 +38,23 @@ pub struct Writer<'a> {
 
 impl<'a> Writer<'a> {
     pub fn new(out: &'a mut dyn Write, shown: Shown, layout: Layout) -> Self {
-        Self { out, shown, layout, kept: Vec::new(), written: 0, recorded: None }
+        Self {
+            out,
+            shown,
+            layout,
+            kept: Vec::new(),
+            written: 0,
+            recorded: None,
+        }
     }
 
     /// Keeps the report in `slot` instead of writing it.
     #[must_use]
     pub fn recording(self, slot: &'a mut Option<Recorded>) -> Self {
-        Self { recorded: Some(slot.insert(Recorded::new(self.shown.outline.clone()))), ..self }
+        Self {
+            recorded: Some(slot.insert(Recorded::new(self.shown.outline.clone()))),
+            ..self
+        }
     }
 
     /// Records the sort position of the next row, which is needed to merge recorded lists.
@@ -109,7 +119,11 @@ impl<'a> Writer<'a> {
     }
 
     fn object(&mut self, cells: &[Cell]) -> io::Result<()> {
-        let object = Object { columns: &self.shown.outline.columns, visible: &self.shown.visible, cells };
+        let object = Object {
+            columns: &self.shown.outline.columns,
+            visible: &self.shown.visible,
+            cells,
+        };
         serde_json::to_writer(&mut *self.out, &object).map_err(io::Error::from)
     }
 
@@ -130,29 +144,56 @@ impl<'a> Writer<'a> {
         }
         match self.layout.format {
             Format::Table | Format::Markdown
-                if self.written == 0 && summary.get("left_out").is_some_and(|parts| parts[0].is_string()) =>
+                if self.written == 0
+                    && summary
+                        .get("left_out")
+                        .is_some_and(|parts| parts[0].is_string()) =>
             {
                 writeln!(self.out, "Nothing found in the rows that were read.")?;
             }
-            Format::Table | Format::Markdown if self.written == 0 && summary.contains_key("partial_view") => {
-                writeln!(self.out, "Nothing found in the rows that this role can see.")?;
+            Format::Table | Format::Markdown
+                if self.written == 0 && summary.contains_key("partial_view") =>
+            {
+                writeln!(
+                    self.out,
+                    "Nothing found in the rows that this role can see."
+                )?;
             }
             Format::Table => {
                 let rows = std::mem::take(&mut self.kept);
-                table::write(self.out, &self.shown.outline, &self.shown.visible, &rows, &self.layout)?;
+                table::write(
+                    self.out,
+                    &self.shown.outline,
+                    &self.shown.visible,
+                    &rows,
+                    &self.layout,
+                )?;
             }
             Format::Markdown => {
-                let text =
-                    markdown::report(&self.shown.outline, &self.shown.visible, &self.kept, &self.layout);
+                let text = markdown::report(
+                    &self.shown.outline,
+                    &self.shown.visible,
+                    &self.kept,
+                    &self.layout,
+                );
                 self.out.write_all(text.as_bytes())?;
                 if page.is_some_and(|page| page.next.is_some()) {
-                    writeln!(self.out, "\nOnly the first {} rows are shown.", self.written)?;
+                    writeln!(
+                        self.out,
+                        "\nOnly the first {} rows are shown.",
+                        self.written
+                    )?;
                 }
                 // The warning on standard error doesn't travel with the text.
                 if summary.contains_key("partial_view")
-                    || summary.get("left_out").is_some_and(|parts| parts[0].is_string())
+                    || summary
+                        .get("left_out")
+                        .is_some_and(|parts| parts[0].is_string())
                 {
-                    writeln!(self.out, "\nThese results are partial, because not all rows were read.")?;
+                    writeln!(
+                        self.out,
+                        "\nThese results are partial, because not all rows were read."
+                    )?;
                 }
             }
             Format::Json => {
@@ -165,7 +206,10 @@ impl<'a> Writer<'a> {
                 );
                 let close = if self.written == 0 { "]" } else { "\n  ]" };
                 let summary = Value::Object(summary.clone());
-                write!(self.out, "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n")?;
+                write!(
+                    self.out,
+                    "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"
+                )?;
             }
             Format::Csv if self.written == 0 => {
                 delimited::heading(self.out, &self.shown.outline.columns, &self.shown.visible)?;

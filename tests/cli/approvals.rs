@@ -26,15 +26,18 @@ impl GuardedDatabase {
     }
 
     async fn of(db: TestDatabase, letters: usize) -> Self {
-        db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 2)").await;
+        db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 2)")
+            .await;
         for _ in 0..letters {
-            db.insert(DeadLetter::outbox().message_type("Dual.Placed")).await;
+            db.insert(DeadLetter::outbox().message_type("Dual.Placed"))
+                .await;
         }
         let mut people = Vec::new();
         for _ in 0..2 {
             let (role, url) = db.create_role().await;
             for more in [&[][..], &["--approver"]] {
-                let grants = migrate(&db, &[&["grants", "--role", &role], more].concat()).expect_status(0);
+                let grants =
+                    migrate(&db, &[&["grants", "--role", &role], more].concat()).expect_status(0);
                 psql(&db, &grants.stdout).expect_status(0);
             }
             people.push((role, url));
@@ -53,9 +56,19 @@ impl GuardedDatabase {
 
     /// Has Maria hold all dead letters. Returns the id of the operation, which awaits approval.
     fn hold(&self) -> String {
-        let held = self.run(&self.maria, &["dlq", "hold", "--type", "Dual.*", "--yes"]).expect_status(5);
-        let id = held.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-        assert!(held.stderr.contains(&format!("whizbang operation approve {id}")), "{}", held.stderr);
+        let held = self
+            .run(&self.maria, &["dlq", "hold", "--type", "Dual.*", "--yes"])
+            .expect_status(5);
+        let id = held.json()["summary"]["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        assert!(
+            held.stderr
+                .contains(&format!("whizbang operation approve {id}")),
+            "{}",
+            held.stderr
+        );
         id
     }
 
@@ -65,15 +78,25 @@ impl GuardedDatabase {
 
     /// Runs a statement directly as this person.
     async fn sql(&self, who: &(String, String), sql: &str) -> Result<(), String> {
-        let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&who.1).await.unwrap();
-        let ran = sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut connection).await;
+        let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&who.1)
+            .await
+            .unwrap();
+        let ran = sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
+            .execute(&mut connection)
+            .await;
         ran.map(drop).map_err(|error| {
-            error.as_database_error().and_then(|error| error.code()).unwrap_or_default().into_owned()
+            error
+                .as_database_error()
+                .and_then(|error| error.code())
+                .unwrap_or_default()
+                .into_owned()
         })
     }
 
     async fn held(&self) -> i64 {
-        self.db.scalar("SELECT count(*) FROM wh_dead_letters WHERE operator_disposition = 2").await
+        self.db
+            .scalar("SELECT count(*) FROM wh_dead_letters WHERE operator_disposition = 2")
+            .await
     }
 
     async fn state(&self, id: &str) -> String {
@@ -82,7 +105,10 @@ impl GuardedDatabase {
     }
 
     fn record_is_whole(&self) {
-        Whizbang::new(&self.db).args(["audit", "verify"]).run().expect_status(0);
+        Whizbang::new(&self.db)
+            .args(["audit", "verify"])
+            .run()
+            .expect_status(0);
     }
 }
 
@@ -90,7 +116,10 @@ impl GuardedDatabase {
 async fn a_guarded_change_waits_for_a_second_persons_approval() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    assert_eq!((guarded.held().await, guarded.state(&id).await.as_str()), (0, "awaiting-approval"));
+    assert_eq!(
+        (guarded.held().await, guarded.state(&id).await.as_str()),
+        (0, "awaiting-approval")
+    );
     // The approver can see the items.
     let items = || {
         let shown = Whizbang::new(&guarded.db)
@@ -98,47 +127,96 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
             .args(["audit", "show", &id, "-o", "json"]);
         let items = shown.run().expect_status(0).json()["data"][0]["items"].clone();
         let item = |item: &Value| (item["dead_letter_id"].clone(), item["result"].clone());
-        items.as_array().unwrap().iter().map(item).collect::<Vec<_>>()
+        items
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(item)
+            .collect::<Vec<_>>()
     };
     let planned = items();
     assert_eq!(planned.len(), 3);
-    assert!(planned.iter().all(|(letter, result)| letter.is_string() && result == "pending"), "{planned:?}");
+    assert!(
+        planned
+            .iter()
+            .all(|(letter, result)| letter.is_string() && result == "pending"),
+        "{planned:?}"
+    );
     guarded.apply(&id).expect_status(5);
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
     assert_eq!(guarded.held().await, 0);
     let done = guarded.apply(&id).expect_status(0).json();
-    assert_eq!((&done["summary"]["done"], guarded.held().await), (&Value::from(3), 3));
-    assert!(items().iter().zip(&planned).all(|(now, then)| now.0 == then.0 && now.1 == "done"));
+    assert_eq!(
+        (&done["summary"]["done"], guarded.held().await),
+        (&Value::from(3), 3)
+    );
+    assert!(
+        items()
+            .iter()
+            .zip(&planned)
+            .all(|(now, then)| now.0 == then.0 && now.1 == "done")
+    );
     // The operation cannot be applied twice.
     guarded.apply(&id).expect_status(6);
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(6);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(6);
     guarded.record_is_whole();
 }
 
 #[tokio::test]
 async fn a_small_change_needs_no_approval() {
     let guarded = GuardedDatabase::new(2).await;
-    guarded.run(&guarded.maria, &["dlq", "hold", "--type", "Dual.*", "--yes"]).expect_status(0);
+    guarded
+        .run(
+            &guarded.maria,
+            &["dlq", "hold", "--type", "Dual.*", "--yes"],
+        )
+        .expect_status(0);
     assert_eq!(guarded.held().await, 2);
 }
 
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let guarded = GuardedDatabase::of(db, 3).await;
-    let policy = ["policy", "set", "replay", "--over", "2", "--reason", "r", "--yes"];
-    Whizbang::new(&guarded.db).by_owner().args(policy).run().expect_status(0);
+    let policy = [
+        "policy", "set", "replay", "--over", "2", "--reason", "r", "--yes",
+    ];
+    Whizbang::new(&guarded.db)
+        .by_owner()
+        .args(policy)
+        .run()
+        .expect_status(0);
     for by_id in [false, true] {
         let mut ids = Vec::new();
         for _ in 0..if by_id { 3 } else { 0 } {
             ids.push(guarded.db.insert(DeadLetter::outbox()).await.to_string());
         }
-        let which: Vec<&str> =
-            if by_id { ids.iter().map(String::as_str).collect() } else { vec!["--type", "Dual.*"] };
-        let words = ["replay", "--reserve", "--yes", "--allow-out-of-order", "--allow-lossy"];
-        let waits = guarded.run(&guarded.maria, &[&words[..], &which].concat()).expect_status(5);
-        let id = waits.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+        let which: Vec<&str> = if by_id {
+            ids.iter().map(String::as_str).collect()
+        } else {
+            vec!["--type", "Dual.*"]
+        };
+        let words = [
+            "replay",
+            "--reserve",
+            "--yes",
+            "--allow-out-of-order",
+            "--allow-lossy",
+        ];
+        let waits = guarded
+            .run(&guarded.maria, &[&words[..], &which].concat())
+            .expect_status(5);
+        let id = waits.json()["summary"]["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
         assert_eq!(guarded.held().await, 0);
-        guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+        guarded
+            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+            .expect_status(0);
         let done = guarded.apply(&id).expect_status(0);
         screens.add_text("stderr", &done.stderr);
         assert_eq!(done.json()["summary"]["done"], 3);
@@ -151,20 +229,39 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    let refused = guarded.run(&guarded.maria, &["operation", "approve", &id, "--yes"]).expect_status(9);
+    let refused = guarded
+        .run(&guarded.maria, &["operation", "approve", &id, "--yes"])
+        .expect_status(9);
     screens.add(&refused);
     let decide = format!(
         "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved', '{{\"reason\": \"r\"}}')
          FROM whizbang_operator.operations WHERE operation_id = '{id}'"
     );
-    assert_eq!(guarded.sql(&guarded.maria, &decide).await, Err("WB003".to_owned()));
-    // Nor as a member of the other one's role.
-    guarded.db.execute(&format!("GRANT {} TO {}", guarded.omar.0, guarded.maria.0)).await;
-    let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.0);
-    assert_eq!(guarded.sql(&guarded.maria, &as_omar).await, Err("WB003".to_owned()));
-    guarded.db.execute(&format!("REVOKE {} FROM {}", guarded.omar.0, guarded.maria.0)).await;
     assert_eq!(
-        guarded.sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.0)).await,
+        guarded.sql(&guarded.maria, &decide).await,
+        Err("WB003".to_owned())
+    );
+    // Nor as a member of the other one's role.
+    guarded
+        .db
+        .execute(&format!("GRANT {} TO {}", guarded.omar.0, guarded.maria.0))
+        .await;
+    let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.0);
+    assert_eq!(
+        guarded.sql(&guarded.maria, &as_omar).await,
+        Err("WB003".to_owned())
+    );
+    guarded
+        .db
+        .execute(&format!(
+            "REVOKE {} FROM {}",
+            guarded.omar.0, guarded.maria.0
+        ))
+        .await;
+    assert_eq!(
+        guarded
+            .sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.0))
+            .await,
         Err("42501".to_owned())
     );
     assert_eq!(guarded.sql(&guarded.omar, &decide).await, Ok(()));
@@ -176,22 +273,51 @@ async fn no_operator_grant_bypasses_approval() {
     let id = guarded.hold();
     guarded
         .db
-        .execute(&format!("GRANT ALL ON ALL TABLES IN SCHEMA whizbang_operator TO {}", guarded.maria.0))
+        .execute(&format!(
+            "GRANT ALL ON ALL TABLES IN SCHEMA whizbang_operator TO {}",
+            guarded.maria.0
+        ))
         .await;
     let of = format!("WHERE operation_id = '{id}'");
     for (sql, code) in [
-        (format!("UPDATE whizbang_operator.operations SET state = 'planned' {of}"), "WB001"),
         (
-            format!("UPDATE whizbang_operator.operations SET state = 'running', done = 3, pending = 0 {of}"),
+            format!("UPDATE whizbang_operator.operations SET state = 'planned' {of}"),
             "WB001",
         ),
-        (format!("UPDATE whizbang_operator.operations SET done = 3, pending = 0 {of}"), "WB001"),
-        (format!("UPDATE whizbang_operator.operations SET matched = 1, pending = 1 {of}"), "42501"),
-        (format!("UPDATE whizbang_operator.operations SET database_role = 'x' {of}"), "42501"),
-        (format!("UPDATE whizbang_operator.operations SET action = 'note' {of}"), "42501"),
-        (format!("UPDATE whizbang_operator.operations SET parameters = '{{}}' {of}"), "42501"),
-        (format!("UPDATE whizbang_operator.operations SET plan_digest = NULL {of}"), "42501"),
-        (format!("UPDATE whizbang_operator.members SET id = gen_random_uuid() {of}"), "42501"),
+        (
+            format!(
+                "UPDATE whizbang_operator.operations SET state = 'running', done = 3, pending = 0 {of}"
+            ),
+            "WB001",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET done = 3, pending = 0 {of}"),
+            "WB001",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET matched = 1, pending = 1 {of}"),
+            "42501",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET database_role = 'x' {of}"),
+            "42501",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET action = 'note' {of}"),
+            "42501",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET parameters = '{{}}' {of}"),
+            "42501",
+        ),
+        (
+            format!("UPDATE whizbang_operator.operations SET plan_digest = NULL {of}"),
+            "42501",
+        ),
+        (
+            format!("UPDATE whizbang_operator.members SET id = gen_random_uuid() {of}"),
+            "42501",
+        ),
         (
             format!(
                 "INSERT INTO whizbang_operator.members (operation_id, ordinal, id) VALUES ('{id}', 9, gen_random_uuid())"
@@ -210,12 +336,21 @@ async fn no_operator_grant_bypasses_approval() {
             ),
             "42501",
         ),
-        (format!("DELETE FROM whizbang_operator.approvals {of}"), "42501"),
-        ("UPDATE whizbang_operator.policy SET over_items = 9".to_owned(), "42501"),
+        (
+            format!("DELETE FROM whizbang_operator.approvals {of}"),
+            "42501",
+        ),
+        (
+            "UPDATE whizbang_operator.policy SET over_items = 9".to_owned(),
+            "42501",
+        ),
         ("DELETE FROM whizbang_operator.policy".to_owned(), "42501"),
         ("TRUNCATE whizbang_operator.policy".to_owned(), "42501"),
         // As another person, or as one that is planned already.
-        (begun("database_role", &format!("'{}'", guarded.omar.0)), "42501"),
+        (
+            begun("database_role", &format!("'{}'", guarded.omar.0)),
+            "42501",
+        ),
         (begun("state", "'planned'"), "42501"),
         (begun("plan_digest", "'x'"), "42501"),
         // Without a plan.
@@ -227,7 +362,11 @@ async fn no_operator_grant_bypasses_approval() {
             "WB001",
         ),
     ] {
-        assert_eq!(guarded.sql(&guarded.maria, &sql).await, Err(code.to_owned()), "{sql}");
+        assert_eq!(
+            guarded.sql(&guarded.maria, &sql).await,
+            Err(code.to_owned()),
+            "{sql}"
+        );
     }
     assert_eq!(guarded.state(&id).await, "awaiting-approval");
     guarded.apply(&id).expect_status(5);
@@ -248,18 +387,28 @@ fn begun(column: &str, value: &str) -> String {
 async fn an_approval_runs_out_and_can_be_given_again() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(6);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(6);
     guarded
         .db
         .execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
         .await;
     guarded.apply(&id).expect_status(5);
     // Nor through psql, which sees the state from before.
-    let done =
-        format!("UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'");
-    assert_eq!(guarded.sql(&guarded.maria, &done).await, Err("WB001".to_owned()));
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+    let done = format!(
+        "UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'"
+    );
+    assert_eq!(
+        guarded.sql(&guarded.maria, &done).await,
+        Err("WB001".to_owned())
+    );
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
     guarded.record_is_whole();
@@ -272,8 +421,13 @@ async fn an_approval_covers_only_the_reviewed_plan() {
     let decide = format!(
         "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', '{{\"reason\": \"r\"}}')"
     );
-    assert_eq!(guarded.sql(&guarded.omar, &decide).await, Err("WB002".to_owned()));
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+    assert_eq!(
+        guarded.sql(&guarded.omar, &decide).await,
+        Err("WB002".to_owned())
+    );
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
     // Even with every trigger bypassed, the approval is for a different plan.
     guarded
         .db
@@ -287,12 +441,18 @@ async fn an_approval_covers_only_the_reviewed_plan() {
 async fn rejection_ends_an_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    guarded.run(&guarded.omar, &["operation", "reject", &id]).expect_status(0);
+    guarded
+        .run(&guarded.omar, &["operation", "reject", &id])
+        .expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
     guarded.apply(&id).expect_status(6);
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(6);
-    let skipped: i64 =
-        guarded.db.scalar("SELECT count(*) FROM whizbang_operator.items WHERE code = 'rejected'").await;
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(6);
+    let skipped: i64 = guarded
+        .db
+        .scalar("SELECT count(*) FROM whizbang_operator.items WHERE code = 'rejected'")
+        .await;
     assert_eq!((skipped, guarded.held().await), (3, 0));
     guarded.record_is_whole();
 }
@@ -302,22 +462,38 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
     let guarded = GuardedDatabase::new(3).await;
     for more in ["", "expires_at = now() - interval '1 second'"] {
         let id = guarded.hold();
-        guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+        guarded
+            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+            .expect_status(0);
         if !more.is_empty() {
-            guarded.db.execute(&format!("UPDATE whizbang_operator.approvals SET {more}")).await;
+            guarded
+                .db
+                .execute(&format!("UPDATE whizbang_operator.approvals SET {more}"))
+                .await;
         }
-        let own = guarded.run(&guarded.maria, &["operation", "reject", &id]).expect_status(9);
+        let own = guarded
+            .run(&guarded.maria, &["operation", "reject", &id])
+            .expect_status(9);
         let cancel = format!("`whizbang operation cancel {id}");
         assert!(own.stderr.contains(&cancel), "{}", own.stderr);
-        guarded.run(&guarded.omar, &["operation", "reject", &id]).expect_status(0);
+        guarded
+            .run(&guarded.omar, &["operation", "reject", &id])
+            .expect_status(0);
         assert_eq!(guarded.state(&id).await, "cancelled");
         guarded.apply(&id).expect_status(6);
     }
     // An effect outside of the database cannot be called back.
     let id = guarded.hold();
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
-    guarded.db.execute("UPDATE whizbang_operator.approvals SET used_at = now()").await;
-    guarded.run(&guarded.omar, &["operation", "reject", &id]).expect_status(6);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
+    guarded
+        .db
+        .execute("UPDATE whizbang_operator.approvals SET used_at = now()")
+        .await;
+    guarded
+        .run(&guarded.omar, &["operation", "reject", &id])
+        .expect_status(6);
     assert_eq!(guarded.held().await, 0);
     guarded.record_is_whole();
 }
@@ -326,7 +502,9 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
 async fn the_planner_may_cancel_a_waiting_operation() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
-    guarded.run(&guarded.maria, &["operation", "cancel", &id]).expect_status(0);
+    guarded
+        .run(&guarded.maria, &["operation", "cancel", &id])
+        .expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
     guarded.record_is_whole();
 }
@@ -339,17 +517,32 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
         .fetch_all(&mut guarded.db.connect().await)
         .await
         .unwrap();
-    let args: Vec<&str> = ["dlq", "hold"].into_iter().chain(ids.iter().map(String::as_str)).collect();
-    let preview = guarded.run(&guarded.maria, &[&args[..], &["--dry-run"]].concat()).expect_status(0);
+    let args: Vec<&str> = ["dlq", "hold"]
+        .into_iter()
+        .chain(ids.iter().map(String::as_str))
+        .collect();
+    let preview = guarded
+        .run(&guarded.maria, &[&args[..], &["--dry-run"]].concat())
+        .expect_status(0);
     screens.add_text("stderr", &preview.stderr);
     assert_eq!(preview.json()["summary"]["pending"], 3);
-    let waits = guarded.run(&guarded.maria, &[&args[..], &["--yes"]].concat()).expect_status(5);
-    let id = waits.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let waits = guarded
+        .run(&guarded.maria, &[&args[..], &["--yes"]].concat())
+        .expect_status(5);
+    let id = waits.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     assert_eq!(
-        (waits.json()["data"][0]["code"].clone(), guarded.held().await),
+        (
+            waits.json()["data"][0]["code"].clone(),
+            guarded.held().await
+        ),
         ("awaiting-approval".into(), 0)
     );
-    guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+    guarded
+        .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+        .expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
     guarded.record_is_whole();
@@ -359,12 +552,27 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
 async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(1).await;
-    guarded.db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)").await;
-    let letter: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters").await;
+    guarded
+        .db
+        .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
+        .await;
+    let letter: String = guarded
+        .db
+        .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
+        .await;
     let edit = |more: &[&str]| {
         Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.maria.1)
-            .args(["dlq", "edit", &letter, "--body", "-", "--yes", "--reason", "a wrong sku"])
+            .args([
+                "dlq",
+                "edit",
+                &letter,
+                "--body",
+                "-",
+                "--yes",
+                "--reason",
+                "a wrong sku",
+            ])
             .args(["--allow-lossy", "--allow-out-of-order"])
             .args(more.iter().copied())
             .stdin("{\"sku\": 7}")
@@ -373,11 +581,27 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let refused = edit(&[]).expect_status(5);
     screens.add(&refused);
     for said in ["whizbang policy show", "--break-glass"] {
-        assert!(refused.stderr.contains(said), "no '{said}' in {}", refused.stderr);
+        assert!(
+            refused.stderr.contains(said),
+            "no '{said}' in {}",
+            refused.stderr
+        );
     }
-    assert_eq!(guarded.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+    assert_eq!(
+        guarded
+            .db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        0
+    );
     edit(&["--break-glass"]).expect_status(0);
-    assert_eq!(guarded.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
+    assert_eq!(
+        guarded
+            .db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        1
+    );
 }
 
 #[tokio::test]
@@ -392,21 +616,38 @@ async fn a_skipped_approval_is_recorded_permanently() {
             )
             .await
     };
-    guarded.run(&guarded.maria, &["operation", "apply", &id, "--yes", "--break-glass"]).expect_status(0);
+    guarded
+        .run(
+            &guarded.maria,
+            &["operation", "apply", &id, "--yes", "--break-glass"],
+        )
+        .expect_status(0);
     assert_eq!((guarded.held().await, broken().await), (3, 1));
     for action in ["unhold", "hold"] {
         guarded.db.execute(&format!("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('{action}', 1) ON CONFLICT DO NOTHING")).await;
         guarded
-            .run(&guarded.maria, &["dlq", action, "--type", "Dual.*", "--yes", "--break-glass"])
+            .run(
+                &guarded.maria,
+                &["dlq", action, "--type", "Dual.*", "--yes", "--break-glass"],
+            )
             .expect_status(0);
     }
     assert_eq!((guarded.held().await, broken().await), (3, 3));
     let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
-    assert_eq!(guarded.sql(&guarded.maria, unbreak).await, Err("42501".to_owned()));
+    assert_eq!(
+        guarded.sql(&guarded.maria, unbreak).await,
+        Err("42501".to_owned())
+    );
     guarded.record_is_whole();
     // No glass is broken when no approval is needed.
-    let one: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1").await;
-    guarded.run(&guarded.maria, &["dlq", "note", &one, "--yes", "--break-glass", "--text", "x"]);
+    let one: String = guarded
+        .db
+        .scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1")
+        .await;
+    guarded.run(
+        &guarded.maria,
+        &["dlq", "note", &one, "--yes", "--break-glass", "--text", "x"],
+    );
     assert_eq!(broken().await, 3);
 }
 
@@ -415,19 +656,32 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let check = |status| {
-        let line =
-            Whizbang::new(&guarded.db).args(["check", "pending-approvals"]).run().expect_status(status);
+        let line = Whizbang::new(&guarded.db)
+            .args(["check", "pending-approvals"])
+            .run()
+            .expect_status(status);
         line.stdout.lines().next().unwrap().to_owned()
     };
     screens.add_text("nothing waits", check(0));
     let id = guarded.hold();
     let waits = check(1);
     screens.add_text("one waits", &waits);
-    assert!(waits.contains(&format!(": whizbang operation show {id}")), "{waits}");
-    guarded.run(&guarded.maria, &["operation", "apply", &id, "--yes", "--break-glass"]).expect_status(0);
+    assert!(
+        waits.contains(&format!(": whizbang operation show {id}")),
+        "{waits}"
+    );
+    guarded
+        .run(
+            &guarded.maria,
+            &["operation", "apply", &id, "--yes", "--break-glass"],
+        )
+        .expect_status(0);
     let broken = check(1);
     screens.add_text("broken glass", &broken);
-    assert!(broken.contains(&format!("whizbang audit show {id}")), "{broken}");
+    assert!(
+        broken.contains(&format!("whizbang audit show {id}")),
+        "{broken}"
+    );
     guarded
         .db
         .execute("SET session_replication_role = replica; UPDATE whizbang_operator.operations SET glass_broken_at = glass_broken_at - interval '1 day'")
@@ -440,8 +694,16 @@ async fn the_policy_is_set_by_its_owner_alone() {
     let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(2).await;
     let rules = || {
-        let rules = Whizbang::new(&guarded.db).args(["policy", "show", "-o", "csv"]).run().expect_status(0);
-        rules.stdout.lines().skip(1).map(str::to_owned).collect::<Vec<_>>()
+        let rules = Whizbang::new(&guarded.db)
+            .args(["policy", "show", "-o", "csv"])
+            .run()
+            .expect_status(0);
+        rules
+            .stdout
+            .lines()
+            .skip(1)
+            .map(str::to_owned)
+            .collect::<Vec<_>>()
     };
     let defaults = [
         "give-up,any,1000",
@@ -452,13 +714,24 @@ async fn the_policy_is_set_by_its_owner_alone() {
         "any,production,10000",
     ];
     assert_eq!(rules(), defaults);
-    let grant = format!("GRANT ALL ON whizbang_operator.policy TO {}", guarded.maria.0);
+    let grant = format!(
+        "GRANT ALL ON whizbang_operator.policy TO {}",
+        guarded.maria.0
+    );
     for sql in ["", &grant] {
         guarded.db.execute(sql).await;
-        let refused =
-            guarded.run(&guarded.maria, &["policy", "set", "hold", "--never", "--yes"]).expect_status(9);
+        let refused = guarded
+            .run(
+                &guarded.maria,
+                &["policy", "set", "hold", "--never", "--yes"],
+            )
+            .expect_status(9);
         screens.add(&refused);
-        assert!(!refused.stderr.contains("migrate grants"), "no grant helps: {}", refused.stderr);
+        assert!(
+            !refused.stderr.contains("migrate grants"),
+            "no grant helps: {}",
+            refused.stderr
+        );
     }
     let set = |args: &[&str]| {
         let fixed = ["--yes", "--reason", "agreed"];
@@ -482,7 +755,11 @@ async fn the_policy_is_set_by_its_owner_alone() {
             guarded.maria.1
         );
         let args = ["dlq", "hold", "--type", "Dual.*", "--yes", "--reason", "r"];
-        Whizbang::new(&guarded.db).without_env("WHIZBANG_DATABASE_URL").config(&config).args(args).run()
+        Whizbang::new(&guarded.db)
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&config)
+            .args(args)
+            .run()
     };
     hold("live").expect_status(5);
     hold("staging").expect_status(0);
@@ -495,7 +772,10 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     for (details, at_risk) in [
         (r#"{"amount": "12.50"}"#, true),
         (r#"{"Amount_At_Risk": "-0.01", "currency": "EUR"}"#, true),
-        (r#"{"amount": "0.00000000000000000000000000000000001"}"#, true),
+        (
+            r#"{"amount": "0.00000000000000000000000000000000001"}"#,
+            true,
+        ),
         (r#"{"amount": "much"}"#, true),
         (r#"{"amount": ""}"#, true),
         (r#"{"amount": 7}"#, true),
@@ -506,8 +786,12 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         (r#"{"amount": 0}"#, false),
         (r#"{"count": "3"}"#, false),
     ] {
-        let says =
-            guarded.db.scalar::<bool>(&format!("SELECT whizbang_operator.money_at_risk('{details}')")).await;
+        let says = guarded
+            .db
+            .scalar::<bool>(&format!(
+                "SELECT whizbang_operator.money_at_risk('{details}')"
+            ))
+            .await;
         assert_eq!(says, at_risk, "{details}");
     }
     let ids: Vec<String> = sqlx::query_scalar(
@@ -520,11 +804,24 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     .await
     .unwrap();
     let resolve = |id: &str| {
-        guarded.run(&guarded.maria, &["finding", "resolve", id, "--evidence", "refund 4711", "--yes"])
+        guarded.run(
+            &guarded.maria,
+            &[
+                "finding",
+                "resolve",
+                id,
+                "--evidence",
+                "refund 4711",
+                "--yes",
+            ],
+        )
     };
     resolve(&ids[0]).expect_status(0);
     let waits = resolve(&ids[1]).expect_status(5);
-    let operation = waits.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let operation = waits.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let state = "SELECT string_agg(state, ',' ORDER BY key) FROM whizbang_operator.findings";
     assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,open");
     // Nor with the record of another operation that needed nobody.
@@ -534,17 +831,32 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
          WHERE finding_id = '{}'",
         ids[1]
     );
-    assert_eq!(guarded.sql(&guarded.maria, &forged).await, Err("WB001".to_owned()));
-    guarded.run(&guarded.omar, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    assert_eq!(
+        guarded.sql(&guarded.maria, &forged).await,
+        Err("WB001".to_owned())
+    );
+    guarded
+        .run(
+            &guarded.omar,
+            &["operation", "approve", &operation, "--yes"],
+        )
+        .expect_status(0);
     guarded.apply(&operation).expect_status(0);
-    assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,resolved");
+    assert_eq!(
+        guarded.db.scalar::<String>(state).await,
+        "resolved,resolved"
+    );
     guarded.record_is_whole();
 }
 
 #[tokio::test]
 async fn an_import_continues_only_from_the_approved_file() {
     let guarded = GuardedDatabase::new(3).await;
-    let lines = Whizbang::new(&guarded.db).args(["dlq", "export"]).run().expect_status(0).stdout;
+    let lines = Whizbang::new(&guarded.db)
+        .args(["dlq", "export"])
+        .run()
+        .expect_status(0)
+        .stdout;
     guarded
         .db
         .execute("TRUNCATE wh_dead_letters; INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('import', 2)")
@@ -553,7 +865,15 @@ async fn an_import_continues_only_from_the_approved_file() {
         Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.maria.1)
             .args(args.iter().copied())
-            .args(["--chunk", "2", "--yes", "--reason", "moved here", "-o", "json"])
+            .args([
+                "--chunk",
+                "2",
+                "--yes",
+                "--reason",
+                "moved here",
+                "-o",
+                "json",
+            ])
             .stdin(lines)
             .run()
     };
@@ -562,16 +882,30 @@ async fn an_import_continues_only_from_the_approved_file() {
     for name in ["-", file.to_str().unwrap()] {
         std::fs::write(&file, &lines).unwrap();
         let waits = run(&lines, &["dlq", "import", name]).expect_status(5);
-        let id = waits.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+        let id = waits.json()["summary"]["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
         let apply = ["operation", "apply", &id];
-        assert!(waits.stderr.contains(&format!("`whizbang operation apply {id}")), "{}", waits.stderr);
+        assert!(
+            waits
+                .stderr
+                .contains(&format!("`whizbang operation apply {id}")),
+            "{}",
+            waits.stderr
+        );
         run(&lines, &apply).expect_status(5);
-        guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
+        guarded
+            .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
+            .expect_status(0);
         let forged = lines.replace("Dual.Placed", "Dual.Forged");
         std::fs::write(&file, &forged).unwrap();
         run(&forged, &apply).expect_status(6);
         std::fs::write(&file, &lines).unwrap();
-        assert_eq!(run(&lines, &apply).expect_status(0).json()["summary"]["done"], 3);
+        assert_eq!(
+            run(&lines, &apply).expect_status(0).json()["summary"]["done"],
+            3
+        );
         guarded.db.execute("TRUNCATE wh_dead_letters").await;
     }
 }

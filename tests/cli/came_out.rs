@@ -21,9 +21,16 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
     .await;
     let before = db.checksum_wh_tables().await;
     let refused = run(db, words);
-    assert_eq!(refused.status, 6, "{words:?}: {} {}", refused.stdout, refused.stderr);
+    assert_eq!(
+        refused.status, 6,
+        "{words:?}: {} {}",
+        refused.stdout, refused.stderr
+    );
     let items = refused.json()["data"].as_array().unwrap().clone();
-    assert!(items.iter().any(|item| item["code"] == "server-refused"), "{words:?}: {items:?}");
+    assert!(
+        items.iter().any(|item| item["code"] == "server-refused"),
+        "{words:?}: {items:?}"
+    );
     assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
     db.execute("DROP FUNCTION meddle() CASCADE").await;
     let done: Value = run(db, words).expect_status(0).json();
@@ -31,8 +38,18 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
 }
 
 fn run(db: &TestDatabase, words: &[&str]) -> Output {
-    let flags = ["--allow-unknown-schema", "--reason", "r", "--yes", "-o", "json"];
-    Whizbang::new(db).args(words.iter().copied()).args(flags).run()
+    let flags = [
+        "--allow-unknown-schema",
+        "--reason",
+        "r",
+        "--yes",
+        "-o",
+        "json",
+    ];
+    Whizbang::new(db)
+        .args(words.iter().copied())
+        .args(flags)
+        .run()
 }
 
 async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
@@ -42,25 +59,42 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
             WorkTable::Inbox if db.era() >= Era::D => "wh_inbox_state",
             _ => table.name(),
         };
-        let updated = (&*format!("UPDATE ON {rows}"), "NEW.status := NEW.status | 1024");
+        let updated = (
+            &*format!("UPDATE ON {rows}"),
+            "NEW.status := NEW.status | 1024",
+        );
         let inserted = (&*format!("INSERT ON {rows}"), "NEW.attempts := 7");
         let letters = match db.era() {
             Era::B => "public.wh_dead_letters",
             _ => "wh_dead_letters",
         };
         let died = (&*format!("INSERT ON {letters}"), "NEW.stream_id := NULL");
-        let decided = (&*format!("UPDATE ON {letters}"), "NEW.attempts_when_dlq := 77");
+        let decided = (
+            &*format!("UPDATE ON {letters}"),
+            "NEW.attempts_when_dlq := 77",
+        );
 
-        let leased = db.insert(table.row().stream(Uuid::now_v7()).leased_by(gone, "1h")).await.to_string();
+        let leased = db
+            .insert(table.row().stream(Uuid::now_v7()).leased_by(gone, "1h"))
+            .await
+            .to_string();
         let operation = change(&db, updated, &["release", &leased]).await;
         change(&db, updated, &["operation", "undo", &operation]).await;
 
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
-        let id = db.insert(table.row().stream(stream).event(event)).await.to_string();
+        let id = db
+            .insert(table.row().stream(stream).event(event))
+            .await
+            .to_string();
         let operation = change(&db, updated, &["park", "--accept-deletion", &id]).await;
         change(&db, updated, &["operation", "undo", &operation]).await;
-        change(&db, updated, &["retry", "--at", "+1h", "--accept-deletion", &id]).await;
+        change(
+            &db,
+            updated,
+            &["retry", "--at", "+1h", "--accept-deletion", &id],
+        )
+        .await;
         change(&db, updated, &["retry", &id]).await;
 
         let operation = change(&db, died, &["promote", "--generation", "1", &id]).await;

@@ -24,36 +24,68 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 fn held() -> Row {
-    DeadLetter::outbox().status(2).column("error_fingerprint", ERROR).column("recovery_attempts", 3)
+    DeadLetter::outbox()
+        .status(2)
+        .column("error_fingerprint", ERROR)
+        .column("recovery_attempts", 3)
 }
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let (probe, other) = (db.insert(held()).await, db.insert(held()).await);
-    let before = run(&db, &["dlq", "campaigns", "-o", "json"]).expect_status(0).json();
-    assert_eq!((&before["data"][0]["verdict"], &before["data"][0]["held"]), (&Value::Null, &json!(2)));
+    let before = run(&db, &["dlq", "campaigns", "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        (&before["data"][0]["verdict"], &before["data"][0]["held"]),
+        (&Value::Null, &json!(2))
+    );
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_dlq_probe_campaigns (fingerprint, generation, probe_ids, wave)
          VALUES ('{ERROR}', 'build-7', ARRAY['{probe}'::uuid], 0)"
     ))
     .await;
-    let shown = run(&db, &["dlq", "campaigns", "-o", "json"]).expect_status(0).json();
+    let shown = run(&db, &["dlq", "campaigns", "-o", "json"])
+        .expect_status(0)
+        .json();
     let campaign = &shown["data"][0];
     assert_eq!(
-        (&campaign["fingerprint"], &campaign["verdict"], &campaign["running"]),
+        (
+            &campaign["fingerprint"],
+            &campaign["verdict"],
+            &campaign["running"]
+        ),
         (&json!(ERROR), &json!("pending"), &json!(true))
     );
-    let letter =
-        |id: Uuid| run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).json()["data"][0].clone();
+    let letter = |id: Uuid| {
+        run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).json()["data"][0].clone()
+    };
     screens.add_text("campaign of a probe", &letter(probe)["campaign"]);
     screens.add_text("campaign of another", &letter(other)["campaign"]);
-    let replay = run(&db, &["replay", &other.to_string(), "--dry-run", "--reason", "r", "-o", "json"]).json();
+    let replay = run(
+        &db,
+        &[
+            "replay",
+            &other.to_string(),
+            "--dry-run",
+            "--reason",
+            "r",
+            "-o",
+            "json",
+        ],
+    )
+    .json();
     screens.add_text("warnings", format!("{:#}", replay["data"][0]["warnings"]));
     // The probes succeeded, and the rest is released in waves.
-    db.execute("UPDATE orders_svc.wh_dlq_probe_campaigns SET verdict = 1, probes_succeeded = 1, wave = 2")
-        .await;
+    db.execute(
+        "UPDATE orders_svc.wh_dlq_probe_campaigns SET verdict = 1, probes_succeeded = 1, wave = 2",
+    )
+    .await;
     let released = run(&db, &["dlq", "campaigns", "-o", "json"]).json()["data"][0].clone();
-    assert_eq!((&released["verdict"], &released["wave"]), (&json!("pass"), &json!(2)));
+    assert_eq!(
+        (&released["verdict"], &released["wave"]),
+        (&json!("pass"), &json!(2))
+    );
     assert_eq!(released["running"], true, "some are still held");
 }
 
@@ -65,23 +97,32 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
     db.insert(held().column("operator_disposition", 2)).await;
     let before = db.checksum_wh_tables().await;
     let release = |more: &[&str]| {
-        let program =
-            Whizbang::new(&db).args(["dlq", "release-cohort", ERROR, "--reason", "r", "-o", "json"]);
+        let program = Whizbang::new(&db).args([
+            "dlq",
+            "release-cohort",
+            ERROR,
+            "--reason",
+            "r",
+            "-o",
+            "json",
+        ]);
         program.args(more.iter().copied()).run()
     };
     release(&["--dry-run"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
     release(&["--yes"]).expect_status(0);
-    let pending =
-        "SELECT count(*) FROM orders_svc.wh_dead_letters WHERE recovery_status = 0 AND recovery_attempts = 0";
+    let pending = "SELECT count(*) FROM orders_svc.wh_dead_letters WHERE recovery_status = 0 AND recovery_attempts = 0";
     assert_eq!(db.scalar::<i64>(pending).await, 3);
     run(&db, &["undo", "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert!(
-        run(&db, &["dlq", "release-cohort", "none", "--reason", "r", "--yes"])
-            .expect_status(6)
-            .stderr
-            .contains("dlq campaigns")
+        run(
+            &db,
+            &["dlq", "release-cohort", "none", "--reason", "r", "--yes"]
+        )
+        .expect_status(6)
+        .stderr
+        .contains("dlq campaigns")
     );
 }
 
@@ -91,7 +132,10 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     db.insert(held()).await;
     db.insert(held().occurrence_of(schedule, 1)).await;
     let before = db.checksum_wh_tables().await;
-    let release = run(&db, &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"]);
+    let release = run(
+        &db,
+        &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"],
+    );
     assert_ne!(release.status, 0, "{release:?}");
     screens.add(&release);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -103,6 +147,10 @@ async fn a_service_without_campaigns_says_when_they_were_introduced() {
     let db = TestDatabase::new(Era::C).await;
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
     screens.add(&shown);
-    let release = run(&db, &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"]).expect_status(7);
+    let release = run(
+        &db,
+        &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"],
+    )
+    .expect_status(7);
     screens.add(&release);
 }

@@ -21,16 +21,22 @@ on_every_era!(
 );
 
 async fn waiting_row(db: &TestDatabase) -> String {
-    db.insert(Row::outbox().failed("boom").scheduled_in("5m")).await.to_string()
+    db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
+        .await
+        .to_string()
 }
 
 fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(words.iter().copied()).args(["--reason", "r"])
+    Whizbang::new(db)
+        .args(words.iter().copied())
+        .args(["--reason", "r"])
 }
 
 async fn operations(db: &TestDatabase) -> Vec<Uuid> {
     let ids: Option<Vec<Uuid>> = db
-        .scalar("SELECT array_agg(operation_id ORDER BY started_at) FROM whizbang_operator.operations")
+        .scalar(
+            "SELECT array_agg(operation_id ORDER BY started_at) FROM whizbang_operator.operations",
+        )
         .await;
     ids.unwrap_or_default()
 }
@@ -54,59 +60,128 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
         ("ids", &["retry", &row]),
         ("csv", &["dlq", "hold", &dead]),
         ("ndjson", &["promote", &row, generation[0], generation[1]]),
-        ("table", &["replay", &row, "--allow-out-of-order", "--allow-lossy"]),
+        (
+            "table",
+            &["replay", &row, "--allow-out-of-order", "--allow-lossy"],
+        ),
     ];
     for (made, (format, words)) in (1..).zip(steps) {
         let program = change(&db, words).args(["--yes", "-o", format]);
-        let stderr = program.run_into(Path::new("/dev/full")).expect_status(74).stderr;
+        let stderr = program
+            .run_into(Path::new("/dev/full"))
+            .expect_status(74)
+            .stderr;
         let operations = operations(&db).await;
         assert_eq!(operations.len(), made, "{stderr}");
         let operation = operations[made - 1];
         screens.add_text(&words.join(" "), without_os_error(&stderr));
-        for command in [format!("whizbang audit show {operation}"), format!("whizbang undo {operation}")] {
-            assert!(stderr.contains(&command), "{words:?}: no '{command}' in {stderr}");
+        for command in [
+            format!("whizbang audit show {operation}"),
+            format!("whizbang undo {operation}"),
+        ] {
+            assert!(
+                stderr.contains(&command),
+                "{words:?}: no '{command}' in {stderr}"
+            );
         }
     }
-    let refused = change(&db, &["park", &dead, "--yes"]).run_into(Path::new("/dev/full")).expect_status(74);
+    let refused = change(&db, &["park", &dead, "--yes"])
+        .run_into(Path::new("/dev/full"))
+        .expect_status(74);
     screens.add_text("refused", without_os_error(&refused.stderr));
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let migrated = change(&db, &["migrate", "run", "--yes"]).by_owner().run_into(Path::new("/dev/full"));
-    screens.add_text("migrate run", without_os_error(&migrated.expect_status(74).stderr));
+    let migrated = change(&db, &["migrate", "run", "--yes"])
+        .by_owner()
+        .run_into(Path::new("/dev/full"));
+    screens.add_text(
+        "migrate run",
+        without_os_error(&migrated.expect_status(74).stderr),
+    );
 }
 
 async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     let row = waiting_row(&db).await;
     let before = db.checksum_wh_tables().await;
     for more in [&["--yes"][..], &["--dry-run"], &[]] {
-        let output = change(&db, &["park", &row, "--columns", "nonsense"]).args(more.iter().copied()).run();
-        assert!(output.expect_status(2).stderr.contains("nonsense"), "{more:?}");
+        let output = change(&db, &["park", &row, "--columns", "nonsense"])
+            .args(more.iter().copied())
+            .run();
+        assert!(
+            output.expect_status(2).stderr.contains("nonsense"),
+            "{more:?}"
+        );
     }
-    assert_eq!((db.checksum_wh_tables().await, operations(&db).await), (before, Vec::<Uuid>::new()));
+    assert_eq!(
+        (db.checksum_wh_tables().await, operations(&db).await),
+        (before, Vec::<Uuid>::new())
+    );
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    change(&db, &["migrate", "run", "--yes", "--columns", "nonsense"]).run().expect_status(2);
-    let made: bool = db.scalar("SELECT to_regclass('whizbang_operator.operations') IS NOT NULL").await;
+    change(&db, &["migrate", "run", "--yes", "--columns", "nonsense"])
+        .run()
+        .expect_status(2);
+    let made: bool = db
+        .scalar("SELECT to_regclass('whizbang_operator.operations') IS NOT NULL")
+        .await;
     assert!(!made, "refused, and yet migrated");
 }
 
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
-    let (parked, waiting) = (db.insert(Row::outbox().parked()).await.to_string(), waiting_row(&db).await);
+    let (parked, waiting) = (
+        db.insert(Row::outbox().parked()).await.to_string(),
+        waiting_row(&db).await,
+    );
     let unknown = Uuid::from_u128(1).to_string();
     let run = |more: &[&str]| -> Output {
-        change(&db, &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"])
-            .args(more.iter().copied())
-            .run()
+        change(
+            &db,
+            &["park", &parked, &unknown, "zzz", &waiting, "-o", "ids"],
+        )
+        .args(more.iter().copied())
+        .run()
     };
-    assert_eq!(run(&["--dry-run"]).expect_status(0).stdout, format!("{waiting}\n"));
-    assert_eq!(run(&["--yes"]).expect_status(3).stdout, format!("{waiting}\n"));
-    assert_eq!(run(&["--yes"]).expect_status(6).stdout, "", "all are parked or no rows by now");
+    assert_eq!(
+        run(&["--dry-run"]).expect_status(0).stdout,
+        format!("{waiting}\n")
+    );
+    assert_eq!(
+        run(&["--yes"]).expect_status(3).stdout,
+        format!("{waiting}\n")
+    );
+    assert_eq!(
+        run(&["--yes"]).expect_status(6).stdout,
+        "",
+        "all are parked or no rows by now"
+    );
     // The ids of a promote lead on to its dead letters.
-    let promote =
-        change(&db, &["promote", &unknown, &waiting, "-o", "ids", "--yes", "--generation", GENERATION]);
+    let promote = change(
+        &db,
+        &[
+            "promote",
+            &unknown,
+            &waiting,
+            "-o",
+            "ids",
+            "--yes",
+            "--generation",
+            GENERATION,
+        ],
+    );
     let promoted = promote.run().expect_status(3).stdout;
     assert_eq!(promoted, format!("{waiting}\n"));
-    let replay = change(&db, &["replay", "-", "--yes", "-o", "ids", "--allow-out-of-order", "--allow-lossy"])
-        .stdin(promoted.clone())
-        .run();
+    let replay = change(
+        &db,
+        &[
+            "replay",
+            "-",
+            "--yes",
+            "-o",
+            "ids",
+            "--allow-out-of-order",
+            "--allow-lossy",
+        ],
+    )
+    .stdin(promoted.clone())
+    .run();
     assert_eq!(replay.expect_status(0).stdout, promoted);
 }
 
@@ -127,25 +202,43 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     ];
     for words in verbs {
         for (mode, kind) in [("--yes", "change"), ("--dry-run", "preview")] {
-            let output = change(&db, words).args([mode, "-o", "json"]).stdin("").run().expect_status(0);
+            let output = change(&db, words)
+                .args([mode, "-o", "json"])
+                .stdin("")
+                .run()
+                .expect_status(0);
             let report = output.json();
             assert_eq!(report["kind"], kind, "{words:?}");
             for total in ["matched", "done", "skipped", "failed", "pending"] {
-                assert_eq!(report["summary"][total], 0, "{words:?}: {total} in {report}");
+                assert_eq!(
+                    report["summary"][total], 0,
+                    "{words:?}: {total} in {report}"
+                );
             }
-            assert!(report["summary"]["operation_id"].is_null(), "{words:?}: {report}");
+            assert!(
+                report["summary"]["operation_id"].is_null(),
+                "{words:?}: {report}"
+            );
             screens.add_text(&format!("{} {mode}", words.join(" ")), &output.stderr);
         }
     }
-    assert!(operations(&db).await.is_empty(), "nothing was done, and nothing is recorded");
+    assert!(
+        operations(&db).await.is_empty(),
+        "nothing was done, and nothing is recorded"
+    );
 }
 
 async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let (role, url) = db.create_role().await;
-    db.execute(&Whizbang::new(&db).args(["migrate", "grants", "--read-only", "--role", &role]).run().stdout)
-        .await;
+    db.execute(
+        &Whizbang::new(&db)
+            .args(["migrate", "grants", "--read-only", "--role", &role])
+            .run()
+            .stdout,
+    )
+    .await;
     let verbs: [&[&str]; 4] = [
         &["park", &row],
         &["retry", &row],
@@ -153,36 +246,78 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         &["replay", &dead, "--allow-lossy", "--allow-out-of-order"],
     ];
     let mut screens = Screens::per_era();
-    let mut refused = |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
-        for words in &verbs {
-            let real = program(words).args(["--yes"]).run().expect_status(status);
-            assert!(real.stderr.contains(cause) && real.stderr.contains(hint), "{words:?}: {}", real.stderr);
-            let dry = program(words).args(["--dry-run"]).run().expect_status(0);
-            assert!(dry.stdout.contains("pending"), "{words:?}: the plan is shown: {dry:?}");
-            assert!(dry.stderr.contains(cause) && dry.stderr.contains(hint), "{words:?}: {}", dry.stderr);
-            // The rest of a line with the cause may be PostgreSQL's own text.
-            let ours =
-                dry.stderr.lines().map(|line| line.split_once(cause).map_or(line, |(before, _)| before));
-            screens.add_text(&format!("{}: {cause}", words.join(" ")), ours.collect::<Vec<_>>().join("\n"));
-        }
-    };
+    let mut refused =
+        |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
+            for words in &verbs {
+                let real = program(words).args(["--yes"]).run().expect_status(status);
+                assert!(
+                    real.stderr.contains(cause) && real.stderr.contains(hint),
+                    "{words:?}: {}",
+                    real.stderr
+                );
+                let dry = program(words).args(["--dry-run"]).run().expect_status(0);
+                assert!(
+                    dry.stdout.contains("pending"),
+                    "{words:?}: the plan is shown: {dry:?}"
+                );
+                assert!(
+                    dry.stderr.contains(cause) && dry.stderr.contains(hint),
+                    "{words:?}: {}",
+                    dry.stderr
+                );
+                // The rest of a line with the cause may be PostgreSQL's own text.
+                let ours = dry
+                    .stderr
+                    .lines()
+                    .map(|line| line.split_once(cause).map_or(line, |(before, _)| before));
+                screens.add_text(
+                    &format!("{}: {cause}", words.join(" ")),
+                    ours.collect::<Vec<_>>().join("\n"),
+                );
+            }
+        };
     let as_reader = |words: &[&str]| change(&db, words).env("WHIZBANG_DATABASE_URL", &url);
-    refused(&as_reader, 9, "permission denied", "whizbang migrate grants");
+    refused(
+        &as_reader,
+        9,
+        "permission denied",
+        "whizbang migrate grants",
+    );
 
     let mut holder = db.connect().await;
-    holder.execute("BEGIN; LOCK TABLE whizbang_operator.operations IN SHARE MODE").await.unwrap();
+    holder
+        .execute("BEGIN; LOCK TABLE whizbang_operator.operations IN SHARE MODE")
+        .await
+        .unwrap();
     let beside_it = |words: &[&str]| change(&db, words).args(["--lock-timeout", "50ms"]);
     refused(&beside_it, 6, "lock timeout", "--lock-timeout");
     holder.execute("ROLLBACK").await.unwrap();
 
-    db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
-    refused(&|words| change(&db, words), 9, "read-only transaction", "primary");
+    db.execute(&format!(
+        "ALTER DATABASE {} SET default_transaction_read_only = on",
+        db.name()
+    ))
+    .await;
+    refused(
+        &|words| change(&db, words),
+        9,
+        "read-only transaction",
+        "primary",
+    );
     // A session opened earlier can still write.
     holder
-        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!("ALTER DATABASE {} RESET ALL", db.name()))))
+        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!(
+            "ALTER DATABASE {} RESET ALL",
+            db.name()
+        ))))
         .await
         .unwrap();
 
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    refused(&|words| change(&db, words), 7, "whizbang_operator", "whizbang migrate run");
+    refused(
+        &|words| change(&db, words),
+        7,
+        "whizbang_operator",
+        "whizbang migrate run",
+    );
 }

@@ -45,7 +45,10 @@ struct Answer {
 
 impl Answer {
     fn value(&self, label: &str) -> Option<f64> {
-        self.perf.get(label).unwrap_or_else(|| panic!("no {label} in {self:#?}")).value
+        self.perf
+            .get(label)
+            .unwrap_or_else(|| panic!("no {label} in {self:#?}"))
+            .value
     }
 
     fn long(&self, check: &str) -> &str {
@@ -61,17 +64,30 @@ impl Answer {
 fn read(output: &Output) -> Answer {
     assert!((0..=3).contains(&output.status), "{output:#?}");
     let mut lines = output.stdout.lines();
-    let first = lines.next().unwrap_or_else(|| panic!("no first line: {output:#?}"));
+    let first = lines
+        .next()
+        .unwrap_or_else(|| panic!("no first line: {output:#?}"));
     let words = ["OK", "WARNING", "CRITICAL", "UNKNOWN"];
-    let begin = format!("WHIZBANG {}: ", words[usize::try_from(output.status).unwrap()]);
+    let begin = format!(
+        "WHIZBANG {}: ",
+        words[usize::try_from(output.status).unwrap()]
+    );
     assert!(first.starts_with(&begin), "{first}");
     let (text, data) = first.split_once('|').unwrap_or((first, ""));
     let long: Vec<String> = lines.map(str::to_owned).collect();
     for line in &long {
-        assert!(!line.contains('|'), "it would be taken for performance data: {line}");
+        assert!(
+            !line.contains('|'),
+            "it would be taken for performance data: {line}"
+        );
     }
     let (first, perf) = (text.trim_end().to_owned(), performance_data(data.trim()));
-    Answer { status: output.status, first, perf, long }
+    Answer {
+        status: output.status,
+        first,
+        perf,
+        long,
+    }
 }
 
 /// `'label'=value[UOM];[warn];[crit];[min];[max]`, separated by blanks; quotes in a label are doubled.
@@ -79,9 +95,13 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
     let mut found = BTreeMap::new();
     while !text.is_empty() {
         let mut label = String::new();
-        let mut rest = text.strip_prefix('\'').unwrap_or_else(|| panic!("no label in {text}"));
+        let mut rest = text
+            .strip_prefix('\'')
+            .unwrap_or_else(|| panic!("no label in {text}"));
         loop {
-            let end = rest.find('\'').unwrap_or_else(|| panic!("a label without end: {text}"));
+            let end = rest
+                .find('\'')
+                .unwrap_or_else(|| panic!("a label without end: {text}"));
             label.push_str(&rest[..end]);
             rest = &rest[end + 1..];
             match rest.strip_prefix('\'') {
@@ -93,7 +113,9 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
             }
         }
         assert!(!label.contains('=') && !label.is_empty(), "{label}");
-        let rest = rest.strip_prefix('=').unwrap_or_else(|| panic!("no value for {label}"));
+        let rest = rest
+            .strip_prefix('=')
+            .unwrap_or_else(|| panic!("no value for {label}"));
         let (fields, after) = rest.split_once(' ').unwrap_or((rest, ""));
         let fields: Vec<&str> = fields.split(';').collect();
         assert!(fields.len() <= 5, "{fields:?}");
@@ -104,10 +126,18 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
             text => Some(text[..text.len() - unit.len()].parse().unwrap()),
         };
         let unit = if value.is_none() { "" } else { unit };
-        assert!(["", "s", "us", "ms", "%", "B", "KB", "MB", "TB", "c"].contains(&unit), "{unit}");
+        assert!(
+            ["", "s", "us", "ms", "%", "B", "KB", "MB", "TB", "c"].contains(&unit),
+            "{unit}"
+        );
         let field = |number: usize| fields.get(number).copied().unwrap_or_default();
         for range in [field(1), field(2)] {
-            assert!(range.chars().all(|c| digits(c) || matches!(c, '@' | '~' | ':')), "{range}");
+            assert!(
+                range
+                    .chars()
+                    .all(|c| digits(c) || matches!(c, '@' | '~' | ':')),
+                "{range}"
+            );
         }
         for bound in [field(3), field(4)] {
             assert!(bound.is_empty() || bound.parse::<f64>().is_ok(), "{bound}");
@@ -126,16 +156,27 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
 
 #[track_caller]
 fn ask(db: &TestDatabase, args: &[&str]) -> Answer {
-    read(&Whizbang::new(db).args(["check"]).args(args.iter().copied()).run())
+    read(
+        &Whizbang::new(db)
+            .args(["check"])
+            .args(args.iter().copied())
+            .run(),
+    )
 }
 
 fn record(db: &TestDatabase, args: &[&str]) -> Value {
-    Whizbang::new(db).args(["check"]).args(args.iter().copied()).args(["-o", "json"]).run().json()
+    Whizbang::new(db)
+        .args(["check"])
+        .args(args.iter().copied())
+        .args(["-o", "json"])
+        .run()
+        .json()
 }
 
 async fn each_state_has_its_exit_code(db: TestDatabase) {
     for _ in 0..3 {
-        db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m")).await;
+        db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
+            .await;
     }
     for (ranges, status) in [
         (&["-w", "5", "-c", "10"][..], 0),
@@ -152,7 +193,10 @@ async fn each_state_has_its_exit_code(db: TestDatabase) {
         assert_eq!((answer.value("poison"), answer.long.len()), (Some(3.0), 0));
     }
     let perf = &ask(&db, &["poison", "-w", "5:", "-c", "@1:2"]).perf["poison"];
-    assert_eq!((perf.warning.as_str(), perf.critical.as_str()), ("5:", "@1:2"));
+    assert_eq!(
+        (perf.warning.as_str(), perf.critical.as_str()),
+        ("5:", "@1:2")
+    );
 }
 
 #[tokio::test]
@@ -177,12 +221,21 @@ async fn any_failure_gives_the_unknown_state() {
         let output = whizbang().args(args.iter().copied()).run();
         assert_eq!(read(&output).status, 3, "{args:?}");
     }
-    let nowhere = Whizbang::without_database().args(["check", "--database-url", "postgres://127.0.0.1:1/x"]);
+    let nowhere =
+        Whizbang::without_database().args(["check", "--database-url", "postgres://127.0.0.1:1/x"]);
     assert_eq!(read(&nowhere.run()).status, 3);
     let before = Whizbang::new(&db).args(["-o", "table", "check", "--nonsense"]);
     assert_eq!(read(&before.run()).status, 3, "flags may come first");
-    assert_eq!(whizbang().run_into(std::path::Path::new("/dev/full")).status, 3);
-    let json = whizbang().args(["--schema", "nowhere", "-o", "json"]).run().expect_status(3);
+    assert_eq!(
+        whizbang()
+            .run_into(std::path::Path::new("/dev/full"))
+            .status,
+        3
+    );
+    let json = whizbang()
+        .args(["--schema", "nowhere", "-o", "json"])
+        .run()
+        .expect_status(3);
     assert_eq!(json.stdout, "", "no half of a report");
     assert_eq!(whizbang().args(["--help"]).run().status, 0);
 }
@@ -190,7 +243,10 @@ async fn any_failure_gives_the_unknown_state() {
 /// A service that is alive, and whose invariants were checked.
 async fn healthy(db: &TestDatabase) {
     db.insert(Row::live_instance()).await;
-    Whizbang::new(db).args(["invariant", "check"]).run().expect_status(0);
+    Whizbang::new(db)
+        .args(["invariant", "check"])
+        .run()
+        .expect_status(0);
 }
 
 async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
@@ -201,8 +257,12 @@ async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
     screens.add_text("first line", &answer.first);
     assert_eq!(answer.long.len(), 12);
     let report = record(&db, &[]);
-    let names: Vec<&str> =
-        report["data"].as_array().unwrap().iter().map(|row| row["check"].as_str().unwrap()).collect();
+    let names: Vec<&str> = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["check"].as_str().unwrap())
+        .collect();
     for (name, line) in names.iter().zip(&answer.long) {
         assert!(line.starts_with(&format!("{name} OK: ")), "{line}");
         assert!(answer.perf.contains_key(*name));
@@ -216,17 +276,30 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     for letter in [
         DeadLetter::outbox().at("-2h"),
         DeadLetter::inbox().status(2).at("-1m"),
-        DeadLetter::outbox().status(2).column("operator_disposition", 2),
+        DeadLetter::outbox()
+            .status(2)
+            .column("operator_disposition", 2),
         DeadLetter::outbox().status(4),
-        DeadLetter::outbox().status(3).column("recovered_at", "2026-01-01T00:00:00Z"),
+        DeadLetter::outbox()
+            .status(3)
+            .column("recovered_at", "2026-01-01T00:00:00Z"),
     ] {
         db.insert(letter).await;
     }
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().stream(stream).at("-3h").parked()).await;
+    db.insert(Row::outbox().stream(stream).at("-3h").parked())
+        .await;
     db.insert(Row::outbox().stream(stream).at("-2h")).await;
     let retrying = Uuid::now_v7();
-    db.insert(Row::outbox().stream(retrying).at("-10m").failed("boom").attempts(10).scheduled_in("4m")).await;
+    db.insert(
+        Row::outbox()
+            .stream(retrying)
+            .at("-10m")
+            .failed("boom")
+            .attempts(10)
+            .scheduled_in("4m"),
+    )
+    .await;
     db.insert(Row::inbox().at("-1m")).await;
     let answer = ask(&db, &[]);
     for (label, value) in [
@@ -248,23 +321,52 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     assert!((7200.0..7300.0).contains(&age), "{age}");
     assert_eq!(answer.perf["oldest"].unit, "s");
     // The command that is named shows what was counted.
-    for (args, count) in [(&["dead-letters"][..], 2.0), (&["dead-letters", "--new-within", "1h30m"], 1.0)] {
+    for (args, count) in [
+        (&["dead-letters"][..], 2.0),
+        (&["dead-letters", "--new-within", "1h30m"], 1.0),
+    ] {
         let answer = ask(&db, &[args, &["-w", "0"]].concat());
         assert_eq!(answer.value("dead-letters"), Some(count));
         let command = &answer.first[answer.first.rfind(": whizbang ").unwrap() + 2..];
-        let shown = Whizbang::new(&db).args(command.split(' ').skip(1)).args(["-o", "ids"]).run();
-        assert_eq!(shown.stdout.lines().count().to_string(), count.to_string(), "{command}");
+        let shown = Whizbang::new(&db)
+            .args(command.split(' ').skip(1))
+            .args(["-o", "ids"])
+            .run();
+        assert_eq!(
+            shown.stdout.lines().count().to_string(),
+            count.to_string(),
+            "{command}"
+        );
     }
-    assert_eq!(ask(&db, &["poison", "--min-attempts", "11"]).value("poison"), Some(0.0));
+    assert_eq!(
+        ask(&db, &["poison", "--min-attempts", "11"]).value("poison"),
+        Some(0.0)
+    );
     // Worst first, and each that is not OK ends with a command that whizbang takes.
-    assert!(answer.long[0].starts_with("oldest CRITICAL: "), "{answer:#?}");
-    for line in answer.long.iter().chain([&answer.first]).filter(|line| !line.contains(" OK: ")) {
-        let command = &line[line.rfind(": whizbang ").unwrap_or_else(|| panic!("{line}")) + 2..];
+    assert!(
+        answer.long[0].starts_with("oldest CRITICAL: "),
+        "{answer:#?}"
+    );
+    for line in answer
+        .long
+        .iter()
+        .chain([&answer.first])
+        .filter(|line| !line.contains(" OK: "))
+    {
+        let command = &line[line
+            .rfind(": whizbang ")
+            .unwrap_or_else(|| panic!("{line}"))
+            + 2..];
         let shown = Whizbang::new(&db).args(command.split(' ').skip(1)).run();
         assert_eq!(shown.status, 0, "{command}: {shown:#?}");
     }
     let aimed = ask(&db, &["poison", "--schema", SCHEMA]);
-    assert!(aimed.first.ends_with(&format!(": whizbang poison list --schema {SCHEMA}")), "{aimed:#?}");
+    assert!(
+        aimed
+            .first
+            .ends_with(&format!(": whizbang poison list --schema {SCHEMA}")),
+        "{aimed:#?}"
+    );
 }
 
 #[tokio::test]
@@ -272,10 +374,15 @@ async fn critical_outranks_unknown_which_outranks_warning() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::live_instance()).await;
-    db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m")).await;
+    db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
+        .await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
     let unknown = ask(&db, &["dead-letters"]);
-    assert_eq!((unknown.status, unknown.value("dead-letters")), (3, None), "era A has none to count");
+    assert_eq!(
+        (unknown.status, unknown.value("dead-letters")),
+        (3, None),
+        "era A has none to count"
+    );
     assert_eq!(ask(&db, &["poison", "dead-letters"]).status, 3);
     let worst = ask(&db, &["poison", "dead-letters", "-c", "poison=0"]);
     assert_eq!(worst.status, 2);
@@ -287,18 +394,41 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     healthy(&db).await;
     let letters = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
     // The statement fails, and the transaction with it.
-    db.execute(&format!("ALTER TABLE {letters} RENAME COLUMN recovered_at TO was_recovered_at")).await;
+    db.execute(&format!(
+        "ALTER TABLE {letters} RENAME COLUMN recovered_at TO was_recovered_at"
+    ))
+    .await;
     let answer = ask(&db, &[]);
     assert_eq!(answer.status, 3);
-    assert!(answer.long("dead-letters").starts_with("dead-letters UNKNOWN: "), "{answer:#?}");
+    assert!(
+        answer
+            .long("dead-letters")
+            .starts_with("dead-letters UNKNOWN: "),
+        "{answer:#?}"
+    );
     assert_eq!(answer.value("dead-letters"), None);
-    assert_eq!(answer.long.iter().filter(|line| line.contains(" OK: ")).count(), 11, "{answer:#?}");
-    db.execute(&format!("ALTER TABLE {letters} RENAME COLUMN was_recovered_at TO recovered_at")).await;
+    assert_eq!(
+        answer
+            .long
+            .iter()
+            .filter(|line| line.contains(" OK: "))
+            .count(),
+        11,
+        "{answer:#?}"
+    );
+    db.execute(&format!(
+        "ALTER TABLE {letters} RENAME COLUMN was_recovered_at TO recovered_at"
+    ))
+    .await;
     // Several checks share one query, which is not retried for each.
-    db.execute("ALTER TABLE wh_outbox RENAME COLUMN attempts TO was_attempts").await;
+    db.execute("ALTER TABLE wh_outbox RENAME COLUMN attempts TO was_attempts")
+        .await;
     let answer = ask(&db, &[]);
     for name in ["oldest", "poison", "blocked-streams", "backlog"] {
-        assert!(answer.long(name).starts_with(&format!("{name} UNKNOWN: ")), "{answer:#?}");
+        assert!(
+            answer.long(name).starts_with(&format!("{name} UNKNOWN: ")),
+            "{answer:#?}"
+        );
     }
     assert!(answer.long("instances").starts_with("instances OK: "));
     db.execute(
@@ -306,23 +436,50 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     )
     .await;
     let answer = ask(&db, &[]);
-    for name in ["parked-overdue", "invariants", "pending-approvals", "audit-chain"] {
+    for name in [
+        "parked-overdue",
+        "invariants",
+        "pending-approvals",
+        "audit-chain",
+    ] {
         let line = answer.long(name);
         assert!(line.starts_with(&format!("{name} UNKNOWN: ")), "{line}");
         screens.add_text(name, line);
     }
-    assert_eq!(answer.long.iter().filter(|line| line.contains(" OK: ")).count(), 8, "{answer:#?}");
+    assert_eq!(
+        answer
+            .long
+            .iter()
+            .filter(|line| line.contains(" OK: "))
+            .count(),
+        8,
+        "{answer:#?}"
+    );
 }
 
 #[tokio::test]
 async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
     let db = TestDatabase::new(Era::C).await;
     healthy(&db).await;
-    db.execute("ALTER TABLE wh_dead_letters RENAME COLUMN recovered_at TO was_recovered_at").await;
+    db.execute("ALTER TABLE wh_dead_letters RENAME COLUMN recovered_at TO was_recovered_at")
+        .await;
     let proxy = Proxy::new(&db);
     proxy.be_ready_late();
-    let answer = read(&Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url()).args(["check"]).run());
-    assert_eq!(answer.long.iter().filter(|line| line.contains(" OK: ")).count(), 11, "{answer:#?}");
+    let answer = read(
+        &Whizbang::new(&db)
+            .env("WHIZBANG_DATABASE_URL", proxy.url())
+            .args(["check"])
+            .run(),
+    );
+    assert_eq!(
+        answer
+            .long
+            .iter()
+            .filter(|line| line.contains(" OK: "))
+            .count(),
+        11,
+        "{answer:#?}"
+    );
 }
 
 #[tokio::test]
@@ -334,14 +491,27 @@ async fn open_findings_count_by_severity() {
             "[[invariant]]\nname = \"one\"\nseverity = \"{severity}\"\nquery = \"SELECT key FROM public.wrong\"\n"
         )
     };
-    let run =
-        |config: &str, args: &[&str]| Whizbang::new(&db).config(config).args(args.iter().copied()).run();
-    let ask = |config: &str, args: &[&str]| read(&run(config, &[&["check", "invariants"], args].concat()));
+    let run = |config: &str, args: &[&str]| {
+        Whizbang::new(&db)
+            .config(config)
+            .args(args.iter().copied())
+            .run()
+    };
+    let ask = |config: &str, args: &[&str]| {
+        read(&run(config, &[&["check", "invariants"], args].concat()))
+    };
     let (warning, critical) = (invariants("warning"), invariants("critical"));
     db.execute("CREATE TABLE public.wrong (key text)").await;
     let never = ask(&warning, &[]);
-    assert_eq!((never.status, never.value("invariants-checked")), (3, None), "{never:#?}");
-    assert!(never.first.ends_with(": whizbang invariant check"), "{never:#?}");
+    assert_eq!(
+        (never.status, never.value("invariants-checked")),
+        (3, None),
+        "{never:#?}"
+    );
+    assert!(
+        never.first.ends_with(": whizbang invariant check"),
+        "{never:#?}"
+    );
     run(&warning, &["invariant", "check"]).expect_status(0);
     assert_eq!(ask(&warning, &[]).status, 0);
     // The state is unknown for a new invariant and for one that cannot be queried.
@@ -353,22 +523,52 @@ async fn open_findings_count_by_severity() {
     assert_eq!(unknown.status, 3, "{unknown:#?}");
     screens.add_text("an invariant that cannot be queried", &unknown.first);
     assert_eq!(ask("", &[]).status, 0, "it is no invariant any more");
-    db.execute("ALTER TABLE public.away RENAME TO wrong; INSERT INTO public.wrong VALUES ('a'), ('b')").await;
+    db.execute(
+        "ALTER TABLE public.away RENAME TO wrong; INSERT INTO public.wrong VALUES ('a'), ('b')",
+    )
+    .await;
     for (config, status, bad) in [(&warning, 1, 0.0), (&critical, 2, 2.0)] {
         run(config, &["invariant", "check"]).expect_status(1);
         let answer = ask(config, &[]);
-        assert_eq!((answer.status, answer.value("invariants")), (status, Some(2.0)), "{answer:#?}");
+        assert_eq!(
+            (answer.status, answer.value("invariants")),
+            (status, Some(2.0)),
+            "{answer:#?}"
+        );
         assert_eq!(answer.value("invariants-critical"), Some(bad));
-        assert!(answer.first.ends_with(": whizbang finding list --state open"), "{answer:#?}");
+        assert!(
+            answer
+                .first
+                .ends_with(": whizbang finding list --state open"),
+            "{answer:#?}"
+        );
     }
     let ids = run("", &["finding", "list", "-o", "ids"]).stdout;
-    let resolve = ["finding", "resolve", "--evidence", "seen to", "--reason", "r", "--yes"];
-    Whizbang::new(&db).args(resolve).args(ids.lines()).run().expect_status(0);
+    let resolve = [
+        "finding",
+        "resolve",
+        "--evidence",
+        "seen to",
+        "--reason",
+        "r",
+        "--yes",
+    ];
+    Whizbang::new(&db)
+        .args(resolve)
+        .args(ids.lines())
+        .run()
+        .expect_status(0);
     assert_eq!(ask(&critical, &[]).status, 0, "a person settled them");
     // An invariant that is no longer checked is ignored.
-    db.execute("UPDATE whizbang_operator.invariant_checks SET checked_at = now() - interval '2 days'").await;
+    db.execute(
+        "UPDATE whizbang_operator.invariant_checks SET checked_at = now() - interval '2 days'",
+    )
+    .await;
     let old = ask(&critical, &[]);
-    assert!(old.status == 1 && old.first.ends_with(": whizbang invariant check"), "{old:#?}");
+    assert!(
+        old.status == 1 && old.first.ends_with(": whizbang invariant check"),
+        "{old:#?}"
+    );
 }
 
 #[tokio::test]
@@ -390,22 +590,41 @@ async fn a_statement_that_takes_too_long_is_unknown() {
              'generation', 'g', 'retried_on_generations', '[]'::jsonb, 'operator_disposition', 0))).*",
     )
     .await;
-    let answer = ask(&db, &["dead-letters", "instances", "--statement-timeout", "200ms"]);
+    let answer = ask(
+        &db,
+        &["dead-letters", "instances", "--statement-timeout", "200ms"],
+    );
     assert_eq!(answer.status, 3);
-    assert!(answer.long("dead-letters").contains("timeout"), "{answer:#?}");
+    assert!(
+        answer.long("dead-letters").contains("timeout"),
+        "{answer:#?}"
+    );
     assert!(answer.long("instances").contains(" OK: "), "{answer:#?}");
 }
 
 async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) {
     let mut screens = Screens::new();
-    let poison = || WorkTable::Inbox.row().attempts(12).failed("boom").scheduled_in("4m");
+    let poison = || {
+        WorkTable::Inbox
+            .row()
+            .attempts(12)
+            .failed("boom")
+            .scheduled_in("4m")
+    };
     let first = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
     let acknowledge = |args: &[&str]| {
         let whizbang = Whizbang::new(&db).args(["check", "--ack", "poison", "--actor", "ana"]);
         whizbang.args(args.iter().copied()).run()
     };
-    let given = ["--until", "+1h", "--reason", "known | since monday", "--ticket", "T-1"];
+    let given = [
+        "--until",
+        "+1h",
+        "--reason",
+        "known | since monday",
+        "--ticket",
+        "T-1",
+    ];
     let checksums = db.checksum_wh_tables().await;
     acknowledge(&[&given[..], &["--dry-run"]].concat()).expect_status(0);
     assert_eq!(ask(&db, &["poison"]).status, 1, "a dry run changes nothing");
@@ -415,30 +634,54 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
     assert_eq!((silenced.status, silenced.value("poison")), (0, Some(1.0)));
     screens.add_text("acknowledged", &silenced.first);
     let report = record(&db, &["poison", "instances", "-c", "instances=0:"]);
-    assert_eq!((&report["summary"]["acknowledged"], &report["summary"]["warning"]), (&json!(1), &json!(0)));
     assert_eq!(
-        (&report["data"][0]["state"], &report["data"][0]["acknowledged_by"]),
+        (
+            &report["summary"]["acknowledged"],
+            &report["summary"]["warning"]
+        ),
+        (&json!(1), &json!(0))
+    );
+    assert_eq!(
+        (
+            &report["data"][0]["state"],
+            &report["data"][0]["acknowledged_by"]
+        ),
         (&json!("warning"), &json!("ana"))
     );
     // The acknowledgement is recorded, and the audit is intact.
-    let audit =
-        Whizbang::new(&db).args(["audit", "list", "--action", "acknowledge", "-o", "json"]).run().json();
+    let audit = Whizbang::new(&db)
+        .args(["audit", "list", "--action", "acknowledge", "-o", "json"])
+        .run()
+        .json();
     assert_eq!(
         (&audit["data"][0]["reason"], &audit["data"][1]),
         (&json!("known | since monday"), &Value::Null)
     );
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
     // The check alerts when things get worse, and goes silent when they return to the acknowledged level.
-    assert_eq!(ask(&db, &["poison", "-c", "0"]).status, 2, "another state is worse");
+    assert_eq!(
+        ask(&db, &["poison", "-c", "0"]).status,
+        2,
+        "another state is worse"
+    );
     let second = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
-    db.execute(&format!("DELETE FROM wh_inbox WHERE message_id = '{second}'")).await;
+    db.execute(&format!(
+        "DELETE FROM wh_inbox WHERE message_id = '{second}'"
+    ))
+    .await;
     assert_eq!(ask(&db, &["poison"]).status, 0);
     // The latest acknowledgement wins, and it expires.
     acknowledge(&["--until", "+1s", "--reason", "r"]).expect_status(0);
     tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
-    db.execute(&format!("DELETE FROM wh_inbox WHERE message_id = '{first}'")).await;
+    db.execute(&format!(
+        "DELETE FROM wh_inbox WHERE message_id = '{first}'"
+    ))
+    .await;
     let nothing = acknowledge(&["--until", "+1h", "--reason", "r"]);
     screens.add(&nothing.expect_status(3));
 }
@@ -453,11 +696,16 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
         let whizbang = Whizbang::new(&db).args(["park", id, "--reason", "r", "--yes"]);
         whizbang.args(until.iter().copied()).run().expect_status(0)
     };
-    rows.iter().for_each(|id| drop(park(id, &["--until", "+1h"])));
+    rows.iter()
+        .for_each(|id| drop(park(id, &["--until", "+1h"])));
     park(&db.insert(Row::outbox()).await.to_string(), &[]);
     assert_eq!(ask(&db, &["parked-overdue"]).status, 0);
     // Two hours go by.
-    let inbox = if db.era() >= Era::D { "wh_inbox_state" } else { "wh_inbox" };
+    let inbox = if db.era() >= Era::D {
+        "wh_inbox_state"
+    } else {
+        "wh_inbox"
+    };
     let earlier = |table: &str| {
         format!(
             "UPDATE {table} SET scheduled_for = scheduled_for - interval '2 hours' WHERE scheduled_for < 'infinity';"
@@ -474,8 +722,15 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     ))
     .await;
     let answer = ask(&db, &["parked-overdue"]);
-    assert_eq!((answer.status, answer.value("parked-overdue")), (1, Some(3.0)), "{answer:#?}");
-    Whizbang::new(&db).args(["retry", &rows[0], "--reason", "r", "--yes"]).run().expect_status(0);
+    assert_eq!(
+        (answer.status, answer.value("parked-overdue")),
+        (1, Some(3.0)),
+        "{answer:#?}"
+    );
+    Whizbang::new(&db)
+        .args(["retry", &rows[0], "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(
         ask(&db, &["parked-overdue"]).value("parked-overdue"),
         Some(2.0),
@@ -488,7 +743,10 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
-    Whizbang::new(&db).args(["dlq", "note", &id, "text", "--reason", "r", "--yes"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["dlq", "note", &id, "text", "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
     db.execute(
         "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator; SET search_path = whizbang_operator;
          DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC LIMIT 1);
@@ -497,11 +755,19 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     .await;
     let whole = ask(&db, &["audit-chain"]);
     assert_eq!(whole.status, 0, "{whole:#?}");
-    let last: i64 = db.scalar("SELECT max(sequence) FROM whizbang_operator.audit").await;
-    assert!(whole.first.contains(&(last - 199).to_string()), "only the last 200: {whole:#?}");
+    let last: i64 = db
+        .scalar("SELECT max(sequence) FROM whizbang_operator.audit")
+        .await;
+    assert!(
+        whole.first.contains(&(last - 199).to_string()),
+        "only the last 200: {whole:#?}"
+    );
     screens.add_text("first line", &whole.first);
     for tampering in [
-        format!("UPDATE audit SET body = body || ' ' WHERE sequence = {}", last - 3),
+        format!(
+            "UPDATE audit SET body = body || ' ' WHERE sequence = {}",
+            last - 3
+        ),
         format!("DELETE FROM audit WHERE sequence = {}", last - 5),
         format!("DELETE FROM audit WHERE sequence = {last}"),
         "DELETE FROM audit_head".to_owned(),
@@ -520,8 +786,15 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
         ))
         .await;
         let broken = ask(&db, &["audit-chain"]);
-        assert_eq!((broken.status, broken.value("audit-chain")), (2, Some(1.0)), "{tampering}: {broken:#?}");
-        assert!(broken.first.ends_with(": whizbang audit verify"), "{broken:#?}");
+        assert_eq!(
+            (broken.status, broken.value("audit-chain")),
+            (2, Some(1.0)),
+            "{tampering}: {broken:#?}"
+        );
+        assert!(
+            broken.first.ends_with(": whizbang audit verify"),
+            "{broken:#?}"
+        );
     }
 }
 
@@ -529,12 +802,16 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
 async fn several_services_answer_together() {
     let db = TestDatabase::new(Era::C).await;
     add_billing_service(&db).await;
-    db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m")).await;
+    db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
+        .await;
     let answer = ask(&db, &["poison", "oldest", "--all-schemas"]);
     assert_eq!(answer.status, 1);
     assert_eq!(answer.value(&format!("{SCHEMA}/poison")), Some(1.0));
     assert_eq!(answer.value(&format!("{BILLING}/poison")), Some(0.0));
-    assert!(answer.long[0].starts_with(&format!("{SCHEMA} poison WARNING: ")), "{answer:#?}");
+    assert!(
+        answer.long[0].starts_with(&format!("{SCHEMA} poison WARNING: ")),
+        "{answer:#?}"
+    );
     assert!(
         answer.long[0].ends_with(&format!(" --schema {SCHEMA}")),
         "the command means the one: {answer:#?}"
@@ -549,7 +826,11 @@ async fn several_services_answer_together() {
         "--reason",
         "r",
     ]);
-    assert_eq!(many.run().status, 3, "an acknowledgement is about one service");
+    assert_eq!(
+        many.run().status,
+        3,
+        "an acknowledgement is about one service"
+    );
 }
 
 /// Round trips are slow far from the database. A check declares its queries in `ahead` separately from running them,
@@ -564,12 +845,20 @@ async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     };
     let checks = record(&db, &[]);
     // Where none was interrupted, operations are left out unless they are asked for.
-    let names = checks["data"].as_array().unwrap().iter().map(|row| row["check"].as_str().unwrap());
+    let names = checks["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["check"].as_str().unwrap());
     // Without sagas it asks nothing.
     let least = trips("stuck-sagas");
     for name in names.chain(["interrupted-operations"]) {
         // The stream search depends on an earlier answer, so it takes one more trip.
-        assert_eq!(trips(name), least + usize::from(name == "blocked-streams"), "{name}");
+        assert_eq!(
+            trips(name),
+            least + usize::from(name == "blocked-streams"),
+            "{name}"
+        );
     }
 }
 
@@ -582,7 +871,10 @@ async fn check_answers_in_time_when_the_server_hangs() {
             let proxy = Proxy::new(&db);
             proxy.freeze_after(round_trips);
             let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
-            let output = program.args(["check", "-t", "1"]).args(unreachable.iter().copied()).run();
+            let output = program
+                .args(["check", "-t", "1"])
+                .args(unreachable.iter().copied())
+                .run();
             let answer = read(&output);
             assert_eq!(answer.status, status, "{answer:#?}");
             assert!(answer.first.contains("timed out"), "{answer:#?}");

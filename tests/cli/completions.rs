@@ -16,7 +16,10 @@ on_every_era!(database_values_are_offered_with_descriptions);
 /// Requests completions as the fish script does, with the cursor at the end of the line.
 fn ask(program: Whizbang, line: &str) -> Output {
     let words: Vec<&str> = line.split(' ').collect();
-    let program = program.env("WHIZBANG_COMPLETE", "fish").args([words.len().to_string()]).args(words);
+    let program = program
+        .env("WHIZBANG_COMPLETE", "fish")
+        .args([words.len().to_string()])
+        .args(words);
     let output = program.run().expect_status(0);
     assert_eq!(output.stderr, "", "{line}");
     output
@@ -24,7 +27,10 @@ fn ask(program: Whizbang, line: &str) -> Output {
 
 /// With time enough for a busy machine.
 fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
-    let output = ask(Whizbang::new(db).env("WHIZBANG_COMPLETE_TIMEOUT", "1m"), line);
+    let output = ask(
+        Whizbang::new(db).env("WHIZBANG_COMPLETE_TIMEOUT", "1m"),
+        line,
+    );
     let parted = |line: &str| {
         let (value, about) = line.split_once('\t').unwrap_or((line, ""));
         (value.to_owned(), about.to_owned())
@@ -35,11 +41,25 @@ fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
 async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
-    let message = db.insert(Row::outbox().stream(stream).failed("it's \"odd\": a\tb\nmore").parked()).await;
-    let letter = db.insert(DeadLetter::outbox().reason(3).message_type("Orders.Placed")).await.to_string();
+    let message = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .failed("it's \"odd\": a\tb\nmore")
+                .parked(),
+        )
+        .await;
+    let letter = db
+        .insert(DeadLetter::outbox().reason(3).message_type("Orders.Placed"))
+        .await
+        .to_string();
     for line in ["whizbang stream blocked ", "whizbang dlq list --stream "] {
         let found = offered(&db, line);
-        assert_eq!(found, [(stream.to_string(), r#"it's "odd": a\tb"#.to_owned())], "{line}");
+        assert_eq!(
+            found,
+            [(stream.to_string(), r#"it's "odd": a\tb"#.to_owned())],
+            "{line}"
+        );
     }
     assert_eq!(offered(&db, "whizbang promote ")[0].0, message.to_string());
     let (id, about) = &offered(&db, "whizbang replay ")[0];
@@ -47,17 +67,40 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     let reasons = offered(&db, "whizbang dlq list --failure-reason ");
     assert_eq!(reasons[0].0, "serialization-error");
     screens.add_text("description of a failure reason", &reasons[0].1);
-    assert!(reasons.iter().any(|(reason, _)| reason == "throttled"), "{reasons:?}");
+    assert!(
+        reasons.iter().any(|(reason, _)| reason == "throttled"),
+        "{reasons:?}"
+    );
     assert_eq!(offered(&db, "whizbang overview --schema ")[0].0, SCHEMA);
 
-    let hold = ["dlq", "hold", &letter, "--reason", "wait for the fix", "--yes"];
+    let hold = [
+        "dlq",
+        "hold",
+        &letter,
+        "--reason",
+        "wait for the fix",
+        "--yes",
+    ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
     let (_, about) = &offered(&db, "whizbang undo ")[0];
-    assert!(about.starts_with("hold, settled, ") && about.ends_with(": wait for the fix"), "{about}");
-    let plan = ["dlq", "give-up", &letter, "--reason", "later", "--plan-only"];
+    assert!(
+        about.starts_with("hold, settled, ") && about.ends_with(": wait for the fix"),
+        "{about}"
+    );
+    let plan = [
+        "dlq",
+        "give-up",
+        &letter,
+        "--reason",
+        "later",
+        "--plan-only",
+    ];
     Whizbang::new(&db).args(plan).run().expect_status(0);
     for line in ["whizbang operation cancel ", "whizbang undo "] {
-        assert!(offered(&db, line)[0].1.starts_with("give-up, planned, "), "open ones come first");
+        assert!(
+            offered(&db, line)[0].1.starts_with("give-up, planned, "),
+            "open ones come first"
+        );
     }
 }
 
@@ -94,8 +137,14 @@ fn profiles_and_commands_need_no_database() {
         Whizbang::without_database()
             .config("[profile.one]\nurl = 'postgresql://h'\n[profile.two]\nurl = 'postgresql://h'")
     };
-    assert_eq!(ask(program(), "whizbang overview --profile ").stdout, "one\ntwo\n");
-    assert_eq!(ask(program(), "whizbang dlq --profile=t").stdout, "--profile=two\n");
+    assert_eq!(
+        ask(program(), "whizbang overview --profile ").stdout,
+        "one\ntwo\n"
+    );
+    assert_eq!(
+        ask(program(), "whizbang dlq --profile=t").stdout,
+        "--profile=two\n"
+    );
     let of_profile = ask(program(), "whizbang --profile demo dlq his").stdout;
     assert!(of_profile.starts_with("histogram\t"), "{of_profile}");
     screens.add(&ask(program(), "whizbang dlq his"));
@@ -108,10 +157,23 @@ fn a_script_is_for_the_name_by_which_the_program_was_called() {
     let link = folder.path().join("whizbang-ops");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_whizbang"), &link).unwrap();
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
-        let output = std::process::Command::new(&link).args(["completions", shell]).output().unwrap();
+        let output = std::process::Command::new(&link)
+            .args(["completions", shell])
+            .output()
+            .unwrap();
         let script = String::from_utf8(output.stdout).unwrap();
         assert!(script.lines().count() < 50, "{script}");
-        assert!(script.replace("whizbang-ops", "").matches("whizbang ").count() == 0, "{script}");
-        assert!(script.contains(&format!("WHIZBANG_COMPLETE={shell} whizbang-ops")) || shell == "powershell");
+        assert!(
+            script
+                .replace("whizbang-ops", "")
+                .matches("whizbang ")
+                .count()
+                == 0,
+            "{script}"
+        );
+        assert!(
+            script.contains(&format!("WHIZBANG_COMPLETE={shell} whizbang-ops"))
+                || shell == "powershell"
+        );
     }
 }

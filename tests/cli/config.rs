@@ -16,48 +16,83 @@ schema = "orders_svc"
 #[test]
 fn show_tells_each_value_and_its_origin_but_no_password() {
     let mut screens = Screens::new();
-    let program = Whizbang::without_database().config(CONFIG).env("WHIZBANG_TICKET", "INC-1");
-    let output = program.args(["config", "show", "--origin", "--profile", "live"]).run().expect_status(0);
+    let program = Whizbang::without_database()
+        .config(CONFIG)
+        .env("WHIZBANG_TICKET", "INC-1");
+    let output = program
+        .args(["config", "show", "--origin", "--profile", "live"])
+        .run()
+        .expect_status(0);
     let line = |key: &str| {
         let found = output.stdout.lines().find(|line| line.starts_with(key));
-        found.unwrap_or_else(|| panic!("{key} in {}", output.stdout)).to_owned()
+        found
+            .unwrap_or_else(|| panic!("{key} in {}", output.stdout))
+            .to_owned()
     };
     assert!(line("host ").contains("db.example"));
     screens.add_text("host", line("host "));
     assert!(line("ticket").contains("WHIZBANG_TICKET"));
-    assert!(line("statement_timeout").contains("30s") && line("statement_timeout").contains("default"));
+    assert!(
+        line("statement_timeout").contains("30s") && line("statement_timeout").contains("default")
+    );
     assert!(!output.stdout.contains("hunter2"));
 }
 
 #[test]
 fn show_without_origin_leaves_it_out_of_the_table_only() {
     let program = |more: &[&str]| {
-        let program = Whizbang::without_database().env("DATABASE_URL", "postgresql://u@db.example/orders");
-        program.args(["config", "show"]).args(more.iter().copied()).run().expect_status(0)
+        let program =
+            Whizbang::without_database().env("DATABASE_URL", "postgresql://u@db.example/orders");
+        program
+            .args(["config", "show"])
+            .args(more.iter().copied())
+            .run()
+            .expect_status(0)
     };
     for flags in [&[][..], &["--origin"]] {
         assert_eq!(program(flags).stdout.contains("ORIGIN"), !flags.is_empty());
     }
     let rows = program(&["-o", "json"]).json();
-    let host = rows["data"].as_array().unwrap().iter().find(|row| row["setting"] == "host").unwrap().clone();
-    assert_eq!((host["value"].as_str(), host["origin"].as_str()), (Some("db.example"), Some("DATABASE_URL")));
+    let host = rows["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|row| row["setting"] == "host")
+        .unwrap()
+        .clone();
+    assert_eq!(
+        (host["value"].as_str(), host["origin"].as_str()),
+        (Some("db.example"), Some("DATABASE_URL"))
+    );
 }
 
 #[test]
 fn check_lists_everything_that_is_wrong_and_exits_78() {
-    let program = Whizbang::without_database().config(CONFIG).env("PGSSLMODE", "verify_full");
-    let output = program.args(["config", "check", "-o", "json"]).run().expect_status(78);
+    let program = Whizbang::without_database()
+        .config(CONFIG)
+        .env("PGSSLMODE", "verify_full");
+    let output = program
+        .args(["config", "check", "-o", "json"])
+        .run()
+        .expect_status(78);
     let report = output.json();
-    assert!(report["summary"]["problems"].as_u64().unwrap() >= 1, "{report}");
+    assert!(
+        report["summary"]["problems"].as_u64().unwrap() >= 1,
+        "{report}"
+    );
     let text = report["data"].to_string();
-    assert!(text.contains("PGSSLMODE") && !text.contains("hunter2"), "{text}");
+    assert!(
+        text.contains("PGSSLMODE") && !text.contains("hunter2"),
+        "{text}"
+    );
 }
 
 #[test]
 fn check_of_good_settings_says_where_commands_go() {
     let mut screens = Screens::new();
-    let program =
-        Whizbang::without_database().config("").env("DATABASE_URL", "postgresql://u@db.example/orders");
+    let program = Whizbang::without_database()
+        .config("")
+        .env("DATABASE_URL", "postgresql://u@db.example/orders");
     let output = program.args(["config", "check"]).run().expect_status(0);
     screens.add(&output);
 }
@@ -67,16 +102,20 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();
-    let typo =
-        "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\nshema = \"x\"\n";
-    let run = |program: Whizbang, args: &[&str]| program.config(typo).args(args.iter().copied()).run();
+    let typo = "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\nshema = \"x\"\n";
+    let run =
+        |program: Whizbang, args: &[&str]| program.config(typo).args(args.iter().copied()).run();
     let named = || Whizbang::new(&db);
     let unnamed = || Whizbang::without_database();
 
     let output = run(named(), &["message", "show", &id, "-o", "ids"]).expect_status(0);
     assert_eq!(output.stdout.trim(), id);
     screens.add_text("warning", &output.stderr);
-    run(unnamed(), &["overview", "--database-url", &db.operator_url()]).expect_status(0);
+    run(
+        unnamed(),
+        &["overview", "--database-url", &db.operator_url()],
+    )
+    .expect_status(0);
     run(named(), &["config", "show"]).expect_status(0);
     // The file is needed because it lists the keys to redact.
     let output = run(named(), &["message", "show", &id, "--payload"]).expect_status(78);
@@ -100,7 +139,11 @@ fn a_file_that_cannot_be_used_is_reported_with_its_line_and_exits_78() {
         "default_profile = \"a\"\n[profile.a]\nurl_command = \"echo locked >&2; exit 3\"\n",
         "default_profile = \"a\"\n[profile.a]\nurl = \"mysql://db\"\n",
     ] {
-        let output = Whizbang::without_database().config(text).args(["overview"]).run().expect_status(78);
+        let output = Whizbang::without_database()
+            .config(text)
+            .args(["overview"])
+            .run()
+            .expect_status(78);
         screens.add(&output);
         assert_eq!(output.stdout, "");
     }

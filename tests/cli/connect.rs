@@ -15,7 +15,10 @@ fn npgsql(db: &TestDatabase) -> (String, String) {
     let url = url::Url::parse(&db.tcp_url()).unwrap();
     let (host, port, user) = (url.host_str().unwrap(), url.port().unwrap(), url.username());
     (
-        format!("Host={host};Port={port};Username={user};Database={}", db.name()),
+        format!(
+            "Host={host};Port={port};Username={user};Database={}",
+            db.name()
+        ),
         url.password().unwrap().to_owned(),
     )
 }
@@ -36,9 +39,15 @@ fn solution(db: &TestDatabase, home: &Path) -> PathBuf {
     let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \"Host=db.invalid;Database=orders\", \"cache\": \"localhost:6379\", }, }";
     write(&project.join("appsettings.json"), settings);
     write(&project.join("bin/Debug/appsettings.json"), settings);
-    write(&project.join("Orders.csproj"), "<Project><UserSecretsId>id-1</UserSecretsId></Project>");
+    write(
+        &project.join("Orders.csproj"),
+        "<Project><UserSecretsId>id-1</UserSecretsId></Project>",
+    );
     let secrets = json!({"ConnectionStrings:orders-db": with_password(db)});
-    write(&home.join(".microsoft/usersecrets/id-1/secrets.json"), &secrets.to_string());
+    write(
+        &home.join(".microsoft/usersecrets/id-1/secrets.json"),
+        &secrets.to_string(),
+    );
     home.join("shop")
 }
 
@@ -50,10 +59,17 @@ fn config_of(program: &Whizbang) -> PathBuf {
 async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     let db = TestDatabase::new(Era::EPlus).await;
     let before = "# my settings\r\n[redact]\r\nkeys = [\"iban\"]  # keep";
-    let program = Whizbang::without_database().config(before).env("DOTNET_ENVIRONMENT", "Development");
-    let (folder, home, config) =
-        (solution(&db, program.home()), program.home().to_owned(), config_of(&program));
-    let program = program.args(["connect", "--name", "orders", "--yes", "-o", "json"]).args([&folder]);
+    let program = Whizbang::without_database()
+        .config(before)
+        .env("DOTNET_ENVIRONMENT", "Development");
+    let (folder, home, config) = (
+        solution(&db, program.home()),
+        program.home().to_owned(),
+        config_of(&program),
+    );
+    let program = program
+        .args(["connect", "--name", "orders", "--yes", "-o", "json"])
+        .args([&folder]);
     let saved = program.run().expect_status(0).json()["data"][0].clone();
     assert_eq!(
         (&saved["schema"], &saved["environment"], &saved["default"]),
@@ -65,12 +81,25 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
         "{text}"
     );
 
-    let list = Whizbang::without_database().env("WHIZBANG_CONFIG", &config).args(["dlq", "list"]);
+    let list = Whizbang::without_database()
+        .env("WHIZBANG_CONFIG", &config)
+        .args(["dlq", "list"]);
     list.run().expect_status(0);
-    assert!(program.run().expect_status(2).stderr.contains("already has a profile named orders"));
+    assert!(
+        program
+            .run()
+            .expect_status(2)
+            .stderr
+            .contains("already has a profile named orders")
+    );
     assert_eq!(fs::read_to_string(&config).unwrap(), text);
     write(&home.join(".microsoft/usersecrets/id-1/secrets.json"), "{}");
-    assert!(list.run().expect_status(78).stderr.contains("ConnectionStrings:orders-db, which is not in"));
+    assert!(
+        list.run()
+            .expect_status(78)
+            .stderr
+            .contains("ConnectionStrings:orders-db, which is not in")
+    );
 }
 
 #[tokio::test]
@@ -78,16 +107,33 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
     let project = program.home().join("Billing.Api");
-    let settings = |string: &str| json!({"ConnectionStrings": {"DefaultConnection": string}}).to_string();
-    write(&project.join("appsettings.json"), &settings("Host=db.invalid;Database=billing"));
-    write(&project.join("appsettings.Development.json"), &settings(&with_password(&db)));
+    let settings =
+        |string: &str| json!({"ConnectionStrings": {"DefaultConnection": string}}).to_string();
+    write(
+        &project.join("appsettings.json"),
+        &settings("Host=db.invalid;Database=billing"),
+    );
+    write(
+        &project.join("appsettings.Development.json"),
+        &settings(&with_password(&db)),
+    );
     write(&project.join("Billing.Api.csproj"), "<Project/>");
-    let connect =
-        ["connect", "Billing.Api/Billing.Api.csproj", "--environment", "Development", "--yes", "-o", "json"];
+    let connect = [
+        "connect",
+        "Billing.Api/Billing.Api.csproj",
+        "--environment",
+        "Development",
+        "--yes",
+        "-o",
+        "json",
+    ];
     let saved = program.args(connect).run().expect_status(0).json()["data"][0].clone();
     assert_eq!(
         (&saved["profile"], &saved["source"]),
-        (&json!("billing-api"), &json!("appsettings.Development.json"))
+        (
+            &json!("billing-api"),
+            &json!("appsettings.Development.json")
+        )
     );
 }
 
@@ -106,7 +152,10 @@ async fn on_a_terminal_the_user_chooses() {
     terminal.send("y");
     terminal.finish().expect_status(0);
     let text = fs::read_to_string(config).unwrap();
-    assert!(text.contains("[profile.orders-db]") && text.contains("environment = \"production\""), "{text}");
+    assert!(
+        text.contains("[profile.orders-db]") && text.contains("environment = \"production\""),
+        "{text}"
+    );
 }
 
 #[tokio::test]
@@ -115,7 +164,10 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
     let connect = |more: &[&str]| {
         let program = Whizbang::without_database()
             .env("POSTGRESQLCONNSTR_orders", with_password(&db))
-            .env("ConnectionStrings__orders-init", "Host=db.invalid;Database=orders")
+            .env(
+                "ConnectionStrings__orders-init",
+                "Host=db.invalid;Database=orders",
+            )
             .env("CHAT_DB_URI", "postgresql://127.0.0.1:1/chat");
         let (home, config) = (program.home().to_owned(), config_of(&program));
         let output = program.args(["connect"]).args([home]).args(more);
@@ -124,21 +176,31 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
     let (output, saved) = connect(&["--yes"]);
     let told = output.expect_status(2).stderr;
     assert!(
-        told.contains("chat-db in $CHAT_DB_URI") && !told.contains("orders-init") && saved.is_empty(),
+        told.contains("chat-db in $CHAT_DB_URI")
+            && !told.contains("orders-init")
+            && saved.is_empty(),
         "{told}"
     );
     let (output, saved) = connect(&["--yes", "--connection", "chat-db"]);
-    assert_eq!((output.status, saved.as_str()), (8, ""), "a profile that doesn't work is not saved");
+    assert_eq!(
+        (output.status, saved.as_str()),
+        (8, ""),
+        "a profile that doesn't work is not saved"
+    );
     let (output, saved) = connect(&["--yes", "--connection", "ORDERS"]);
     output.expect_status(0);
-    assert!(saved.contains("url_from = { env = \"POSTGRESQLCONNSTR_orders\" }"), "{saved}");
+    assert!(
+        saved.contains("url_from = { env = \"POSTGRESQLCONNSTR_orders\" }"),
+        "{saved}"
+    );
     assert_eq!(connect(&[]).0.status, 2, "there is no terminal");
 }
 
 #[tokio::test]
 async fn the_search_path_chooses_among_several_services() {
     let db = TestDatabase::new(Era::EPlus).await;
-    db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox ()").await;
+    db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox ()")
+        .await;
     let list = |more: &str| {
         Whizbang::without_database()
             .env("WHIZBANG_DATABASE_URL", with_password(&db) + more)
@@ -160,9 +222,12 @@ fn profile(db: &TestDatabase, password_command: &str) -> String {
 async fn each_new_connection_gets_a_fresh_token() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, _) = db.create_role().await;
-    db.execute(&format!("GRANT pg_read_all_data TO {role}; ALTER ROLE {role} PASSWORD 'a&b=1'")).await;
-    let program =
-        Whizbang::without_database().config(&format!("{}\nuser = '{role}'", profile(&db, "cat ~/token")));
+    db.execute(&format!(
+        "GRANT pg_read_all_data TO {role}; ALTER ROLE {role} PASSWORD 'a&b=1'"
+    ))
+    .await;
+    let program = Whizbang::without_database()
+        .config(&format!("{}\nuser = '{role}'", profile(&db, "cat ~/token")));
     let token = program.home().join("token");
     write(&token, "a&b=1\n");
     let program = program.args(["watch", "-o", "ndjson", "--every", "500ms"]);
@@ -173,29 +238,44 @@ async fn each_new_connection_gets_a_fresh_token() {
     ))
     .await;
     write(&token, "second\n");
-    db.execute(&format!("ALTER ROLE {role} PASSWORD 'second'")).await;
-    let renewed: String = db.scalar("SELECT now()::text").await;
-    db.execute(&format!("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"))
+    db.execute(&format!("ALTER ROLE {role} PASSWORD 'second'"))
         .await;
-    db.until(&format!("SELECT count(*) > 0 {sessions} AND backend_start > '{renewed}'")).await;
+    let renewed: String = db.scalar("SELECT now()::text").await;
+    db.execute(&format!(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"
+    ))
+    .await;
+    db.until(&format!(
+        "SELECT count(*) > 0 {sessions} AND backend_start > '{renewed}'"
+    ))
+    .await;
     running.signal(nix::sys::signal::Signal::SIGTERM);
     assert!(!running.wait().stderr.contains("second"));
 
     write(&token, "expired\n");
     let told = program.run().expect_status(8).stderr;
-    assert!(told.contains("came from password_command") && !told.contains("expired"), "{told}");
+    assert!(
+        told.contains("came from password_command") && !told.contains("expired"),
+        "{told}"
+    );
 }
 
 #[tokio::test]
 async fn a_password_command_may_prompt_only_on_a_terminal() {
     let db = TestDatabase::new(Era::EPlus).await;
     let config = profile(&db, "echo Token: >&2; read token && echo $token");
-    let program = Whizbang::without_database().config(&config).args(["dlq", "list"]);
+    let program = Whizbang::without_database()
+        .config(&config)
+        .args(["dlq", "list"]);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("Token:");
     terminal.send_line(&npgsql(&db).1);
     terminal.finish().expect_status(0);
-    let told = program.stdin(npgsql(&db).1 + "\n").run().expect_status(78).stderr;
+    let told = program
+        .stdin(npgsql(&db).1 + "\n")
+        .run()
+        .expect_status(78)
+        .stderr;
     assert!(told.contains("the password_command of profile p"), "{told}");
 }
 
@@ -205,31 +285,59 @@ async fn a_message_links_to_its_trace() {
     let db = TestDatabase::new(Era::EPlus).await;
     let metadata =
         json!({"traceparent": format!("00-{TRACE}-00f067aa0ba902b7-01"), "CorrelationId": "a b&c"});
-    let traced = db.insert(DeadLetter::outbox().metadata(metadata)).await.to_string();
+    let traced = db
+        .insert(DeadLetter::outbox().metadata(metadata))
+        .await
+        .to_string();
     let untraced = db.insert(DeadLetter::outbox()).await.to_string();
     let config = format!(
         "default_profile = 'p'\n[profile.p]\nurl = '{}'\ntrace_url = 'https://traces.example/{{trace_id}}?c={{correlation_id}}'",
         db.url()
     );
-    let run = |args: &[&str]| Whizbang::without_database().config(&config).args(args).run().expect_status(0);
+    let run = |args: &[&str]| {
+        Whizbang::without_database()
+            .config(&config)
+            .args(args)
+            .run()
+            .expect_status(0)
+    };
     let link = format!("https://traces.example/{TRACE}?c=a%20b%26c");
-    assert_eq!(run(&["message", "show", &traced, "-o", "json"]).json()["data"][0]["trace_url"], link);
-    assert!(run(&["message", "report", &traced]).stdout.contains(&format!("- trace: <{link}>")));
-    assert!(run(&["message", "show", &untraced, "-o", "json"]).json()["data"][0]["trace_url"].is_null());
+    assert_eq!(
+        run(&["message", "show", &traced, "-o", "json"]).json()["data"][0]["trace_url"],
+        link
+    );
+    assert!(
+        run(&["message", "report", &traced])
+            .stdout
+            .contains(&format!("- trace: <{link}>"))
+    );
+    assert!(
+        run(&["message", "show", &untraced, "-o", "json"]).json()["data"][0]["trace_url"].is_null()
+    );
 }
 
 /// Every connection string in the manual and in the manifests is accepted as it is written.
 #[test]
 fn the_shipped_connection_strings_are_valid() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let folders = ["docs", "packaging/kubernetes"].map(|folder| fs::read_dir(root.join(folder)).unwrap());
-    let files =
-        folders.into_iter().flatten().map(|entry| entry.unwrap().path()).chain([root.join("README.md")]);
-    let text: String = files.filter_map(|file| fs::read_to_string(file).ok()).collect();
-    let pattern =
-        regex_lite::Regex::new(r#"(jdbc:)?postgres(ql)?://[^\s'"`]*example[^\s'"`]*|Host=[^'"`\n]+"#)
-            .unwrap();
-    let strings: Vec<&str> = pattern.find_iter(&text).map(|found| found.as_str()).collect();
+    let folders =
+        ["docs", "packaging/kubernetes"].map(|folder| fs::read_dir(root.join(folder)).unwrap());
+    let files = folders
+        .into_iter()
+        .flatten()
+        .map(|entry| entry.unwrap().path())
+        .chain([root.join("README.md")]);
+    let text: String = files
+        .filter_map(|file| fs::read_to_string(file).ok())
+        .collect();
+    let pattern = regex_lite::Regex::new(
+        r#"(jdbc:)?postgres(ql)?://[^\s'"`]*example[^\s'"`]*|Host=[^'"`\n]+"#,
+    )
+    .unwrap();
+    let strings: Vec<&str> = pattern
+        .find_iter(&text)
+        .map(|found| found.as_str())
+        .collect();
     assert!(strings.len() >= 8, "{strings:?}");
     let certificate = root.join("tests/fixtures/certificates/version_1.pem");
     let file = regex_lite::Regex::new(r"sslrootcert=[^&]*\.pem").unwrap();
@@ -248,11 +356,24 @@ async fn the_cron_job_runs_with_the_services_own_connection_string() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(crate::support::row::Row::live_instance()).await;
     let manifest = include_str!("../../packaging/kubernetes/cronjob.yaml");
-    let args =
-        manifest.lines().find_map(|line| line.trim().strip_prefix("args: [")?.strip_suffix(']')).unwrap();
-    let variable = manifest.lines().find_map(|line| line.trim().strip_prefix("- name: WHIZBANG_")).unwrap();
+    let args = manifest
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("args: [")?.strip_suffix(']'))
+        .unwrap();
+    let variable = manifest
+        .lines()
+        .find_map(|line| line.trim().strip_prefix("- name: WHIZBANG_"))
+        .unwrap();
     let string = with_password(&db) + ";Maximum Pool Size=50;Search Path=orders_svc";
-    let program =
-        Whizbang::without_database().env(format!("WHIZBANG_{variable}"), string).without_env("HOME");
-    assert!(program.args(args.split(", ")).run().expect_status(0).stdout.starts_with("WHIZBANG OK"));
+    let program = Whizbang::without_database()
+        .env(format!("WHIZBANG_{variable}"), string)
+        .without_env("HOME");
+    assert!(
+        program
+            .args(args.split(", "))
+            .run()
+            .expect_status(0)
+            .stdout
+            .starts_with("WHIZBANG OK")
+    );
 }

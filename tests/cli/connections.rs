@@ -27,7 +27,10 @@ impl PrivateServer {
             settings: Vec::new(),
             durable: false,
         };
-        Self { server: Server::start(&spec).unwrap().stop_when_dropped(), folder }
+        Self {
+            server: Server::start(&spec).unwrap().stop_when_dropped(),
+            folder,
+        }
     }
 
     fn data(&self) -> PathBuf {
@@ -35,8 +38,9 @@ impl PrivateServer {
     }
 
     fn ask(&self, sql: &str) -> String {
-        let output =
-            Command::new(self.server.psql()).args([&self.server.url("postgres"), "-XAtc", sql]).output();
+        let output = Command::new(self.server.psql())
+            .args([&self.server.url("postgres"), "-XAtc", sql])
+            .output();
         let output = output.unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
@@ -74,19 +78,29 @@ impl PrivateServer {
 }
 
 fn doctor(url: &str) -> Output {
-    Whizbang::without_database().env("DATABASE_URL", url).args(["doctor", "-o", "json"]).run()
+    Whizbang::without_database()
+        .env("DATABASE_URL", url)
+        .args(["doctor", "-o", "json"])
+        .run()
 }
 
 /// The result of one `doctor` check.
 fn found(output: Output, check: &str) -> String {
     let report = output.expect_status(0).json();
     let findings = report["data"].as_array().unwrap().iter();
-    let finding = findings.clone().find(|finding| finding["check"] == check).unwrap();
+    let finding = findings
+        .clone()
+        .find(|finding| finding["check"] == check)
+        .unwrap();
     finding["finding"].as_str().unwrap().to_owned()
 }
 
 fn shell(folder: &Path, command: &str) -> String {
-    let output = Command::new("sh").args(["-ec", command]).current_dir(folder).output().unwrap();
+    let output = Command::new("sh")
+        .args(["-ec", command])
+        .current_dir(folder)
+        .output()
+        .unwrap();
     assert!(output.status.success(), "{command}: {output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
@@ -102,11 +116,17 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     server.show(VERSION_1, VERSION_1);
     let without_port = |text: &str| text.replace(&format!(":{}", server.server.port()), ":[port]");
-    let output = server.doctor("db.example", "sslmode=require").expect_status(8);
+    let output = server
+        .doctor("db.example", "sslmode=require")
+        .expect_status(8);
     screens.add_text("a certificate of version 1", without_port(&output.stderr));
     // Run the advice as printed, except that psql is pointed at this server.
     let told = output.stderr.replace('\n', " ");
-    let remedy = quoted(&told).into_iter().find(|command| command.starts_with("openssl")).unwrap().to_owned();
+    let remedy = quoted(&told)
+        .into_iter()
+        .find(|command| command.starts_with("openssl"))
+        .unwrap()
+        .to_owned();
     shell(&server.data(), &remedy);
     server.reload();
 
@@ -118,8 +138,13 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
         let output = server.doctor("db.example", &format!("sslmode={mode}&{roots}"));
         let connection = found(output, "connection");
         screens.add_text(mode, without_port(&connection));
-        let output = server.doctor("other.example", &format!("sslmode={mode}&{roots}")).expect_status(8);
-        screens.add_text(&format!("{mode} with another name"), without_port(&output.stderr));
+        let output = server
+            .doctor("other.example", &format!("sslmode={mode}&{roots}"))
+            .expect_status(8);
+        screens.add_text(
+            &format!("{mode} with another name"),
+            without_port(&output.stderr),
+        );
     }
 
     // The parameters that a managed service hands out, and the replacement that we suggest.
@@ -132,7 +157,9 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
         server.server.password().unwrap(),
         server.server.port()
     );
-    let program = Whizbang::without_database().env("DATABASE_URL", url).env("SSL_CERT_FILE", trusted);
+    let program = Whizbang::without_database()
+        .env("DATABASE_URL", url)
+        .env("SSL_CERT_FILE", trusted);
     let output = program.args(["doctor", "-o", "json"]).run();
     screens.add_text("as advised", without_port(&found(output, "connection")));
 }
@@ -157,7 +184,9 @@ fn the_first_suitable_server_is_used() {
     let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
     let password = primary.server.password().unwrap();
     let taken = |wanted: &str| {
-        doctor(&format!("postgresql://postgres:{password}@{servers}/postgres?target_session_attrs={wanted}"))
+        doctor(&format!(
+            "postgresql://postgres:{password}@{servers}/postgres?target_session_attrs={wanted}"
+        ))
     };
     for (wanted, port) in [
         ("any", first),
@@ -168,7 +197,10 @@ fn the_first_suitable_server_is_used() {
         ("prefer-standby", first),
     ] {
         let connection = found(taken(wanted), "connection");
-        assert!(connection.contains(&format!("127.0.0.1:{port}/postgres")), "{wanted}: {connection}");
+        assert!(
+            connection.contains(&format!("127.0.0.1:{port}/postgres")),
+            "{wanted}: {connection}"
+        );
     }
     drop(standby);
     assert!(found(taken("prefer-standby"), "connection").contains(&format!("127.0.0.1:{second}/")));
@@ -189,9 +221,16 @@ fn services_passwords_and_dotnet_connection_strings_work() {
     let service = format!("[shop]\nhost=localhost\nport={port}\nuser=postgres\ndbname=postgres\n");
     fs::write(with_files.home().join(".pg_service.conf"), service).unwrap();
     let passwords = with_files.home().join(".pgpass");
-    fs::write(&passwords, format!("localhost:{port}:*:postgres:{password}\n")).unwrap();
+    fs::write(
+        &passwords,
+        format!("localhost:{port}:*:postgres:{password}\n"),
+    )
+    .unwrap();
     fs::set_permissions(&passwords, fs::Permissions::from_mode(0o600)).unwrap();
-    assert!(found(with_files.run(), "connection").contains(&format!("postgres@localhost:{port}/postgres")));
+    assert!(
+        found(with_files.run(), "connection")
+            .contains(&format!("postgres@localhost:{port}/postgres"))
+    );
 
     for string in [
         format!(
@@ -201,11 +240,18 @@ fn services_passwords_and_dotnet_connection_strings_work() {
         format!("jdbc:postgresql://127.0.0.1:{port}/postgres?user=ann&password=a%40b%23c%3Bd"),
     ] {
         let output = program().env("WHIZBANG_DATABASE_URL", &string).run();
-        assert!(found(output, "connection").contains("ann@127.0.0.1"), "{string}");
+        assert!(
+            found(output, "connection").contains("ann@127.0.0.1"),
+            "{string}"
+        );
     }
     // A later part of the password may look like anything.
-    let broken = format!("Host=127.0.0.1;Port={port};Username=ann;Password=a@b#c;d;Database=postgres");
-    let output = program().env("WHIZBANG_DATABASE_URL", broken).run().expect_status(78);
+    let broken =
+        format!("Host=127.0.0.1;Port={port};Username=ann;Password=a@b#c;d;Database=postgres");
+    let output = program()
+        .env("WHIZBANG_DATABASE_URL", broken)
+        .run()
+        .expect_status(78);
     assert!(!output.stderr.contains("b#c"), "{}", output.stderr);
     screens.add(&output);
 }

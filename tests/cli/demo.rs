@@ -22,7 +22,9 @@ impl Demo {
     }
 
     pub fn command(&self, args: &[&str]) -> Whizbang {
-        Whizbang::without_database().env("WHIZBANG_DEMO_DIR", self.0.path()).args(args.iter().copied())
+        Whizbang::without_database()
+            .env("WHIZBANG_DEMO_DIR", self.0.path())
+            .args(args.iter().copied())
     }
 
     pub fn run(&self, args: &[&str]) -> Output {
@@ -30,15 +32,26 @@ impl Demo {
     }
 
     fn state(&self) -> String {
-        self.run(&["demo", "status", "-o", "ids"]).expect_status(0).stdout.trim().to_owned()
+        self.run(&["demo", "status", "-o", "ids"])
+            .expect_status(0)
+            .stdout
+            .trim()
+            .to_owned()
     }
 
     pub async fn connect(&self) -> PgConnection {
-        let status = self.run(&["demo", "status", "-o", "json"]).expect_status(0).json();
+        let status = self
+            .run(&["demo", "status", "-o", "json"])
+            .expect_status(0)
+            .json();
         let url = status["data"][0]["url"].as_str().unwrap().to_owned();
-        let mut connection =
-            PgConnection::connect_with(&PgConnectOptions::from_str(&url).unwrap()).await.unwrap();
-        connection.execute("SET search_path = orders").await.unwrap();
+        let mut connection = PgConnection::connect_with(&PgConnectOptions::from_str(&url).unwrap())
+            .await
+            .unwrap();
+        connection
+            .execute("SET search_path = orders")
+            .await
+            .unwrap();
         connection
     }
 }
@@ -61,13 +74,30 @@ async fn number(connection: &mut PgConnection, sql: &str) -> i64 {
 fn the_server_starts_is_reused_is_made_afresh_and_stops() {
     let demo = Demo::new();
     assert_eq!(demo.state(), "absent");
-    let before = demo.run(&["--profile", "demo", "dlq", "list"]).expect_status(78);
-    assert!(before.stderr.contains("whizbang demo start"), "{}", before.stderr);
+    let before = demo
+        .run(&["--profile", "demo", "dlq", "list"])
+        .expect_status(78);
+    assert!(
+        before.stderr.contains("whizbang demo start"),
+        "{}",
+        before.stderr
+    );
 
     demo.run(&["demo", "start"]).expect_status(0);
     assert_eq!(demo.state(), "running");
     let newest = |demo: &Demo| {
-        demo.run(&["--profile", "demo", "dlq", "list", "--limit", "1", "-o", "ids"]).expect_status(0).stdout
+        demo.run(&[
+            "--profile",
+            "demo",
+            "dlq",
+            "list",
+            "--limit",
+            "1",
+            "-o",
+            "ids",
+        ])
+        .expect_status(0)
+        .stdout
     };
     let first = newest(&demo);
     demo.run(&["demo", "start"]).expect_status(0);
@@ -77,7 +107,8 @@ fn the_server_starts_is_reused_is_made_afresh_and_stops() {
 
     demo.run(&["demo", "stop"]).expect_status(0);
     assert_eq!(demo.state(), "stopped");
-    demo.run(&["--profile", "demo", "dlq", "list"]).expect_status(78);
+    demo.run(&["--profile", "demo", "dlq", "list"])
+        .expect_status(78);
     demo.run(&["demo", "stop", "--delete"]).expect_status(0);
     assert_eq!(demo.state(), "absent");
 }
@@ -91,7 +122,11 @@ fn without_server_programs_it_says_what_to_install() {
         .args(["demo"])
         .run()
         .expect_status(8);
-    assert!(output.stderr.contains("postgres") && output.stderr.contains("initdb"), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("postgres") && output.stderr.contains("initdb"),
+        "{}",
+        output.stderr
+    );
 }
 
 #[tokio::test]
@@ -115,18 +150,36 @@ async fn the_incident_is_realistic() {
             .fetch_all(&mut *db)
             .await
             .unwrap();
-    assert_eq!(reasons, (0..=8).chain(10..=18).chain([99]).collect::<Vec<i32>>());
+    assert_eq!(
+        reasons,
+        (0..=8).chain(10..=18).chain([99]).collect::<Vec<i32>>()
+    );
 
     // Ids are in the order of time, as those of the service are.
     let disorder = "SELECT count(*) FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY dead_letter_id) AS earlier
                     FROM wh_dead_letters) AS d WHERE earlier";
     assert_eq!(number(db, disorder).await, 0);
     for (what, sql) in [
-        ("a .NET stack trace", r"SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '\n   at Shop\.'"),
-        ("Japanese in an error", "SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '請求書'"),
-        ("Arabic in a body", "SELECT count(*) FROM wh_outbox WHERE event_data::text ~ 'ليلى'"),
-        ("an emoji in a body", "SELECT count(*) FROM wh_inbox WHERE event_data::text ~ '🧦'"),
-        ("a tenant", "SELECT count(*) FROM wh_outbox WHERE scope ->> 't' = 'sakura-jp'"),
+        (
+            "a .NET stack trace",
+            r"SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '\n   at Shop\.'",
+        ),
+        (
+            "Japanese in an error",
+            "SELECT count(*) FROM wh_dead_letters WHERE error_text ~ '請求書'",
+        ),
+        (
+            "Arabic in a body",
+            "SELECT count(*) FROM wh_outbox WHERE event_data::text ~ 'ليلى'",
+        ),
+        (
+            "an emoji in a body",
+            "SELECT count(*) FROM wh_inbox WHERE event_data::text ~ '🧦'",
+        ),
+        (
+            "a tenant",
+            "SELECT count(*) FROM wh_outbox WHERE scope ->> 't' = 'sakura-jp'",
+        ),
         (
             "a redelivered message",
             "SELECT count(*) FROM wh_message_deduplication WHERE observation_count >= 3",
@@ -135,15 +188,21 @@ async fn the_incident_is_realistic() {
             "poison that reported no error",
             "SELECT count(*) FROM wh_inbox_state WHERE attempts >= 10 AND status & 32768 = 0",
         ),
-        ("a message that died twice", "SELECT count(*) - count(DISTINCT source_id) FROM wh_dead_letters"),
+        (
+            "a message that died twice",
+            "SELECT count(*) - count(DISTINCT source_id) FROM wh_dead_letters",
+        ),
         ("a cursor", "SELECT count(*) FROM wh_perspective_cursors"),
     ] {
         assert!(number(db, sql).await > 0, "{what}");
     }
     // Heartbeats are renewed, not dated in the future.
     assert_eq!(
-        number(db, "SELECT count(*) FROM wh_service_instances WHERE last_heartbeat_at > clock_timestamp()")
-            .await,
+        number(
+            db,
+            "SELECT count(*) FROM wh_service_instances WHERE last_heartbeat_at > clock_timestamp()"
+        )
+        .await,
         0
     );
     let halves = "SELECT count(*) FROM wh_inbox FULL JOIN wh_inbox_state AS s USING (message_id)
@@ -191,8 +250,12 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
         assert!(Instant::now() < end, "nobody renews the heartbeats");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    assert_eq!(number(db, "SELECT count(*) FROM wh_service_instances").await, 2);
-    let gone = "SELECT count(*) FROM wh_instance_evictions WHERE NOT wh_instance_is_live(instance_id)";
+    assert_eq!(
+        number(db, "SELECT count(*) FROM wh_service_instances").await,
+        2
+    );
+    let gone =
+        "SELECT count(*) FROM wh_instance_evictions WHERE NOT wh_instance_is_live(instance_id)";
     assert_eq!(number(db, gone).await, 1);
 
     // One session does it, however often the demo is started.
@@ -209,7 +272,8 @@ struct Blocked {
     free: &'static str,
 }
 
-const OUTBOX_FOLLOWERS: &str = "SELECT f.message_id FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
+const OUTBOX_FOLLOWERS: &str =
+    "SELECT f.message_id FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
     WHERE h.message_id = $1 AND f.created_at > h.created_at AND f.processed_at IS NULL";
 const FREE_OUTBOX: &str = "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = $1";
 const BLOCKED: [Blocked; 4] = [
@@ -250,11 +314,15 @@ const BLOCKED: [Blocked; 4] = [
 
 /// What the two instances of the service would claim, both alive.
 async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
-    sqlx::query("UPDATE wh_service_instances SET last_heartbeat_at = now()").execute(&mut *db).await.unwrap();
-    let instances: Vec<Uuid> = sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
-        .fetch_all(&mut *db)
+    sqlx::query("UPDATE wh_service_instances SET last_heartbeat_at = now()")
+        .execute(&mut *db)
         .await
         .unwrap();
+    let instances: Vec<Uuid> =
+        sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
+            .fetch_all(&mut *db)
+            .await
+            .unwrap();
     assert_eq!(instances.len(), 2);
     let mut claimed = Vec::new();
     for (rank, instance) in (0i32..).zip(instances) {
@@ -276,21 +344,47 @@ async fn four_streams_have_followers_that_truly_wait() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
-    for Blocked { cause, head, followers, free } in BLOCKED {
-        let head: Uuid =
-            sqlx::query_scalar(head).fetch_one(&mut *db).await.unwrap_or_else(|e| panic!("{cause}: {e}"));
-        let followers: Vec<Uuid> =
-            sqlx::query_scalar(followers).bind(head).fetch_all(&mut *db).await.unwrap();
-        assert!(followers.len() >= 4, "{cause}: {} followers", followers.len());
+    for Blocked {
+        cause,
+        head,
+        followers,
+        free,
+    } in BLOCKED
+    {
+        let head: Uuid = sqlx::query_scalar(head)
+            .fetch_one(&mut *db)
+            .await
+            .unwrap_or_else(|e| panic!("{cause}: {e}"));
+        let followers: Vec<Uuid> = sqlx::query_scalar(followers)
+            .bind(head)
+            .fetch_all(&mut *db)
+            .await
+            .unwrap();
+        assert!(
+            followers.len() >= 4,
+            "{cause}: {} followers",
+            followers.len()
+        );
 
         let mut tx = db.begin().await.unwrap();
         let claimed = claim_all(&mut tx).await;
-        assert!(claimed.len() > 3000, "{cause}: only {} rows are claimable", claimed.len());
-        assert!(!followers.iter().any(|id| claimed.contains(id)), "{cause}: followers are claimable");
+        assert!(
+            claimed.len() > 3000,
+            "{cause}: only {} rows are claimable",
+            claimed.len()
+        );
+        assert!(
+            !followers.iter().any(|id| claimed.contains(id)),
+            "{cause}: followers are claimable"
+        );
         tx.rollback().await.unwrap();
 
         let mut tx = db.begin().await.unwrap();
-        sqlx::query(free).bind(head).execute(&mut *tx).await.unwrap();
+        sqlx::query(free)
+            .bind(head)
+            .execute(&mut *tx)
+            .await
+            .unwrap();
         let claimed = claim_all(&mut tx).await;
         assert!(
             followers.iter().all(|id| claimed.contains(id)),
@@ -304,28 +398,72 @@ async fn four_streams_have_followers_that_truly_wait() {
 fn every_step_of_the_tour_succeeds() {
     let demo = Demo::new();
     let tour = demo.run(&["demo"]).expect_status(0);
-    for step in ["overview", "stream blocked", "promote", "replay", "audit list"] {
+    for step in [
+        "overview",
+        "stream blocked",
+        "promote",
+        "replay",
+        "audit list",
+    ] {
         assert!(
-            tour.stdout.contains(&format!("$ whizbang --profile demo {step}")),
+            tour.stdout
+                .contains(&format!("$ whizbang --profile demo {step}")),
             "{step} in {}",
             tour.stdout
         );
     }
     // It stays up, for the reader's own commands, and holds what the tour did.
     assert_eq!(demo.state(), "running");
-    let promoted = ["--profile", "demo", "audit", "list", "--action", "promote", "-o", "ids"];
-    assert_eq!(demo.run(&promoted).expect_status(0).stdout.lines().count(), 1);
+    let promoted = [
+        "--profile",
+        "demo",
+        "audit",
+        "list",
+        "--action",
+        "promote",
+        "-o",
+        "ids",
+    ];
+    assert_eq!(
+        demo.run(&promoted).expect_status(0).stdout.lines().count(),
+        1
+    );
     // It ends with the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
     assert!(end.contains("Processed"), "{end}");
-    let replays =
-        demo.run(&["--profile", "demo", "audit", "list", "--action", "replay", "-o", "ids"]).expect_status(0);
+    let replays = demo
+        .run(&[
+            "--profile",
+            "demo",
+            "audit",
+            "list",
+            "--action",
+            "replay",
+            "-o",
+            "ids",
+        ])
+        .expect_status(0);
     let last = replays.stdout.lines().next().unwrap();
-    let show = ["--profile", "demo", "operation", "show", last, "--outcomes", "-o", "json"];
+    let show = [
+        "--profile",
+        "demo",
+        "operation",
+        "show",
+        last,
+        "--outcomes",
+        "-o",
+        "json",
+    ];
     let report = demo.run(&show).expect_status(0).json();
     let outcomes = report["data"].as_array().unwrap();
-    assert!(!outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"), "{report}");
-    let retried = end.lines().find_map(|line| line.strip_prefix("Retried")).unwrap();
+    assert!(
+        !outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"),
+        "{report}"
+    );
+    let retried = end
+        .lines()
+        .find_map(|line| line.strip_prefix("Retried"))
+        .unwrap();
     assert_ne!(retried.trim(), "0", "{end}");
     assert!(tour.stderr.contains("canary: 0 of 2"), "{}", tour.stderr);
 }
@@ -370,43 +508,82 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
     let db = &mut demo.connect().await;
     for (failure, found) in FAILURES {
         let sql = format!("SELECT count(DISTINCT c.checkout_id) FROM checkouts AS c JOIN {found}");
-        let count: i64 =
-            sqlx::query_scalar(sqlx::AssertSqlSafe(sql.as_str())).fetch_one(&mut *db).await.unwrap();
+        let count: i64 = sqlx::query_scalar(sqlx::AssertSqlSafe(sql.as_str()))
+            .fetch_one(&mut *db)
+            .await
+            .unwrap();
         assert!(count > 0, "{failure}");
     }
     let run = |args: &[&str]| demo.run(&[&["--profile", "demo"], args].concat());
-    let report = run(&["saga", "report", "--saga", "checkout", "-o", "json"]).expect_status(0).json()["data"]
-        [0]
-    .clone();
+    let report = run(&["saga", "report", "--saga", "checkout", "-o", "json"])
+        .expect_status(0)
+        .json()["data"][0]
+        .clone();
     assert_eq!(report["sagas"], 500);
     assert!(
         report["succeeded"].as_i64().unwrap() > 400 && report["failed"].as_i64().unwrap() > 20,
         "{report}"
     );
-    assert_eq!(report["at_risk"].as_array().unwrap().len(), 2, "two currencies: {report}");
-    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"]).expect_status(0).json();
-    assert_eq!((&stuck["summary"]["stuck"], &stuck["summary"]["slow"]), (&12.into(), &1.into()));
-    let checked = run(&["invariant", "check", "--no-record", "-o", "json"]).expect_status(1).json();
+    assert_eq!(
+        report["at_risk"].as_array().unwrap().len(),
+        2,
+        "two currencies: {report}"
+    );
+    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        (&stuck["summary"]["stuck"], &stuck["summary"]["slow"]),
+        (&12.into(), &1.into())
+    );
+    let checked = run(&["invariant", "check", "--no-record", "-o", "json"])
+        .expect_status(1)
+        .json();
     for line in &checked["data"].as_array().unwrap()[..4] {
-        assert_eq!((&line["saga"], &line["verdict"]), (&"checkout".into(), &"violated".into()), "{line}");
+        assert_eq!(
+            (&line["saga"], &line["verdict"]),
+            (&"checkout".into(), &"violated".into()),
+            "{line}"
+        );
     }
     // All can be repaired but the two whose compensation failed.
-    run(&["reconcile", "checkout", "--apply", "--max-repairs", "20", "--reason", "r"]).expect_status(0);
-    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"]).expect_status(0).json();
+    run(&[
+        "reconcile",
+        "checkout",
+        "--apply",
+        "--max-repairs",
+        "20",
+        "--reason",
+        "r",
+    ])
+    .expect_status(0);
+    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
+        .expect_status(0)
+        .json();
     assert_eq!(stuck["summary"]["stuck"], 2);
     // Another `reconcile` wouldn't help those two, so none of their findings suggests it.
     let id = stuck["data"][0]["saga_id"].as_str().unwrap();
-    let findings = run(&["finding", "show", id, "-o", "json"]).expect_status(0).json();
-    let remedies: Vec<&str> =
-        findings["data"].as_array().unwrap().iter().filter_map(|finding| finding["next"].as_str()).collect();
-    assert!(remedies.len() > 1 && remedies.iter().all(|remedy| remedy.contains("--again")), "{remedies:?}");
+    let findings = run(&["finding", "show", id, "-o", "json"])
+        .expect_status(0)
+        .json();
+    let remedies: Vec<&str> = findings["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter_map(|finding| finding["next"].as_str())
+        .collect();
+    assert!(
+        remedies.len() > 1 && remedies.iter().all(|remedy| remedy.contains("--again")),
+        "{remedies:?}"
+    );
 }
 
 #[test]
 fn every_list_fits_a_terminal_of_100_columns() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    demo.run(&["--profile", "demo", "invariant", "check"]).expect_status(1);
+    demo.run(&["--profile", "demo", "invariant", "check"])
+        .expect_status(1);
     for list in [
         "overview",
         "poison list",
@@ -425,12 +602,19 @@ fn every_list_fits_a_terminal_of_100_columns() {
     ] {
         let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path());
         // Colours would be counted.
-        let program = program.env("NO_COLOR", "1").args(["--profile", "demo"]).args(list.split(' '));
+        let program = program
+            .env("NO_COLOR", "1")
+            .args(["--profile", "demo"])
+            .args(list.split(' '));
         let shown = program.spawn_on_terminal().finish();
         // Commands and cursors get copied, so only the terminal may wrap them.
         let copied = |line: &str| line.contains("whizbang ") || line.contains("--after ");
         for line in shown.stdout.lines().filter(|line| !copied(line)) {
-            assert!(line.chars().count() <= 100, "{list}: {line}\n{}", shown.stdout);
+            assert!(
+                line.chars().count() <= 100,
+                "{list}: {line}\n{}",
+                shown.stdout
+            );
         }
     }
 }
@@ -439,10 +623,28 @@ fn every_list_fits_a_terminal_of_100_columns() {
 fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let newest = ["--profile", "demo", "dlq", "list", "--table", "outbox", "--limit", "7", "-o", "ids"];
+    let newest = [
+        "--profile",
+        "demo",
+        "dlq",
+        "list",
+        "--table",
+        "outbox",
+        "--limit",
+        "7",
+        "-o",
+        "ids",
+    ];
     let newest = demo.run(&newest).expect_status(0).stdout;
     assert_eq!(newest.lines().count(), 7);
-    let mut replay = vec!["--profile", "demo", "replay", "--reason", "the broker is back", "--yes"];
+    let mut replay = vec![
+        "--profile",
+        "demo",
+        "replay",
+        "--reason",
+        "the broker is back",
+        "--yes",
+    ];
     replay.extend(newest.lines());
     demo.run(&replay).expect_status(0);
 }
@@ -455,7 +657,10 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     let mut replay = demo.command(&replay.split(' ').collect::<Vec<_>>()).spawn();
     let mut retried = 0;
     let mut work = |limit: &[&str]| {
-        let done = demo.run(&[&["demo", "work", "-o", "json"], limit].concat()).expect_status(0).json();
+        let done = demo
+            .run(&[&["demo", "work", "-o", "json"], limit].concat())
+            .expect_status(0)
+            .json();
         retried += done["data"][0]["retried"].as_i64().unwrap();
     };
     while replay.is_running() {
@@ -471,28 +676,45 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
 async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);
-    assert!(refused.stderr.contains("whizbang demo start"), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains("whizbang demo start"),
+        "{}",
+        refused.stderr
+    );
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
     let newest =
         "SELECT dead_letter_id FROM wh_dead_letters WHERE source_table = 'wh_outbox' AND failure_reason = 2
                   ORDER BY dead_letter_id DESC LIMIT 1";
-    let letter: Uuid = sqlx::query_scalar(newest).fetch_one(&mut *db).await.unwrap();
-    let words = ["--profile", "demo", "replay", &letter.to_string(), "--reason", "it is back", "--yes"];
+    let letter: Uuid = sqlx::query_scalar(newest)
+        .fetch_one(&mut *db)
+        .await
+        .unwrap();
+    let words = [
+        "--profile",
+        "demo",
+        "replay",
+        &letter.to_string(),
+        "--reason",
+        "it is back",
+        "--yes",
+    ];
     demo.run(&words).expect_status(0);
     let settled = format!(
         "SELECT count(*) FROM wh_dead_letters WHERE dead_letter_id = '{letter}' AND recovery_status = 3"
     );
     let mut replayed = 0;
     while number(db, &settled).await == 0 {
-        let done = demo.run(&["demo", "work", "--for", "2s", "-o", "json"]).expect_status(0).json();
+        let done = demo
+            .run(&["demo", "work", "--for", "2s", "-o", "json"])
+            .expect_status(0)
+            .json();
         assert!(done["data"][0]["processed"].as_i64().unwrap() > 0, "{done}");
         replayed += done["data"][0]["replayed"].as_i64().unwrap();
     }
     // The service's own recovery may have brought others back.
     assert!(replayed >= 1);
-    let held =
-        "SELECT count(*) FROM wh_outbox WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
+    let held = "SELECT count(*) FROM wh_outbox WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
     assert_eq!(number(db, held).await, 0);
 }
 
@@ -500,15 +722,30 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
 fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let run = |args: &[&str]| demo.run(&[&["--profile", "demo"], args].concat()).expect_status(0);
+    let run = |args: &[&str]| {
+        demo.run(&[&["--profile", "demo"], args].concat())
+            .expect_status(0)
+    };
     let latest = || run(&["dlq", "campaigns", "-o", "json"]).json()["data"][0].clone();
     let campaign = latest();
     assert_eq!(
-        (&campaign["verdict"], &campaign["running"], &campaign["wave"], &campaign["held"]),
+        (
+            &campaign["verdict"],
+            &campaign["running"],
+            &campaign["wave"],
+            &campaign["held"]
+        ),
         (&"pass".into(), &true.into(), &1.into(), &3.into())
     );
     let fingerprint = campaign["fingerprint"].as_str().unwrap();
-    let release = ["dlq", "release-cohort", fingerprint, "--stagger", "0s", "--allow-out-of-order"];
+    let release = [
+        "dlq",
+        "release-cohort",
+        fingerprint,
+        "--stagger",
+        "0s",
+        "--allow-out-of-order",
+    ];
     run(&[&release[..], &["--reason", "it passed", "--yes"]].concat());
     assert_eq!(latest()["held"], 0);
 }
@@ -518,7 +755,9 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     let demo = Demo::new();
     // The server would keep the terminal open.
     demo.run(&["demo", "start"]).expect_status(0);
-    let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).args(["demo"]);
+    let program = Whizbang::without_database()
+        .env("WHIZBANG_DEMO_DIR", demo.0.path())
+        .args(["demo"]);
     let mut tour = program.spawn_on_terminal();
     tour.expect("q to quit");
     tour.send("\r");
@@ -536,7 +775,9 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 #[test]
 fn ctrl_c_in_the_tour_leaves_a_whole_record_and_a_running_server() {
     let demo = Demo::new();
-    let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).args(["demo"]);
+    let program = Whizbang::without_database()
+        .env("WHIZBANG_DEMO_DIR", demo.0.path())
+        .args(["demo"]);
     // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
     let mut tour = program.through(["env", "--default-signal=INT"]).spawn();
     while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
@@ -552,5 +793,6 @@ fn ctrl_c_in_the_tour_leaves_a_whole_record_and_a_running_server() {
     // Ended by the signal itself where it came before the first step.
     assert!([130, -2].contains(&output.status), "{output:?}");
     assert_eq!(demo.state(), "running");
-    demo.run(&["--profile", "demo", "audit", "verify"]).expect_status(0);
+    demo.run(&["--profile", "demo", "audit", "verify"])
+        .expect_status(0);
 }

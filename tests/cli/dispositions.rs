@@ -78,8 +78,12 @@ async fn state(db: &TestDatabase, id: Uuid) -> (i32, i32) {
 }
 
 async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
-    let first = db.insert(DeadLetter::outbox().column("dead_lettered_at", "-infinity")).await;
-    let second = db.insert(DeadLetter::outbox().column("dead_lettered_at", "1969-07-20T20:17:40Z")).await;
+    let first = db
+        .insert(DeadLetter::outbox().column("dead_lettered_at", "-infinity"))
+        .await;
+    let second = db
+        .insert(DeadLetter::outbox().column("dead_lettered_at", "1969-07-20T20:17:40Z"))
+        .await;
     let third = db.insert(DeadLetter::outbox()).await;
     let (mut shown, mut after) = (Vec::new(), None::<String>);
     for _ in 0..3 {
@@ -90,7 +94,12 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
             .run()
             .expect_status(0)
             .json();
-        shown.push(page["data"][0]["dead_letter_id"].as_str().unwrap().to_owned());
+        shown.push(
+            page["data"][0]["dead_letter_id"]
+                .as_str()
+                .unwrap()
+                .to_owned(),
+        );
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
     assert_eq!(shown, [first, second, third].map(|id| id.to_string()));
@@ -98,10 +107,21 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
 }
 
 async fn a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest(db: TestDatabase) {
-    let later = db.insert(DeadLetter::outbox().column("dead_lettered_at", "294000-01-01T00:00:00Z")).await;
+    let later = db
+        .insert(DeadLetter::outbox().column("dead_lettered_at", "294000-01-01T00:00:00Z"))
+        .await;
     assert!(is_due(&db, later).await);
-    let shown = Whizbang::new(&db).args(["dlq", "due"]).run().expect_status(0).stdout;
-    assert!(shown.lines().any(|line| line.contains(&format!("{later}  now"))), "{shown}");
+    let shown = Whizbang::new(&db)
+        .args(["dlq", "due"])
+        .run()
+        .expect_status(0)
+        .stdout;
+    assert!(
+        shown
+            .lines()
+            .any(|line| line.contains(&format!("{later}  now"))),
+        "{shown}"
+    );
 }
 
 async fn is_due(db: &TestDatabase, id: Uuid) -> bool {
@@ -112,7 +132,8 @@ async fn is_due(db: &TestDatabase, id: Uuid) -> bool {
 }
 
 async fn records(db: &TestDatabase) -> i64 {
-    db.scalar("SELECT count(*) FROM whizbang_operator.audit").await
+    db.scalar("SELECT count(*) FROM whizbang_operator.audit")
+        .await
 }
 
 async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestDatabase) {
@@ -120,7 +141,8 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
         let id = db.insert(table.dead_letter()).await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
         assert_eq!(state(&db, id).await, (2, 2));
-        db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
+        db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+            .await;
         assert_eq!(state(&db, id).await, (2, 2));
         assert!(!is_due(&db, id).await);
         let notes: String = db
@@ -128,7 +150,10 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
                 "SELECT operator_actor || '|' || operator_notes FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
             ))
             .await;
-        assert!(notes.starts_with("ana|") && notes.ends_with("Z ana: hold: broker was down"), "{notes}");
+        assert!(
+            notes.starts_with("ana|") && notes.ends_with("Z ana: hold: broker was down"),
+            "{notes}"
+        );
     }
 }
 
@@ -137,12 +162,15 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     let id = db.insert(DeadLetter::outbox()).await;
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
     assert_eq!(state(&db, id).await, (2, 0));
-    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
+    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+        .await;
     let stays = db.era() >= Era::D;
     assert_eq!(state(&db, id).await, (if stays { 2 } else { 0 }, 0));
     screens.add(&output);
     assert_eq!(
-        output.stderr.contains(&format!("`whizbang replay {id} --reason '..'`")),
+        output
+            .stderr
+            .contains(&format!("`whizbang replay {id} --reason '..'`")),
         !stays,
         "{}",
         output.stderr
@@ -159,16 +187,24 @@ async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(
     assert_eq!(state(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
     screens.add(&output);
-    assert!(output.stderr.contains(&format!("whizbang replay {id}")), "{}", output.stderr);
+    assert!(
+        output.stderr.contains(&format!("whizbang replay {id}")),
+        "{}",
+        output.stderr
+    );
 }
 
 async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatabase) {
-    let id = db.insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await;
+    let id = db
+        .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await;
     let id_text = id.to_string();
     run(&db, &["hold", &id_text]).expect_status(0);
     run(&db, &["hold", &id_text, "--until-deploy"]).expect_status(0);
     run(&db, &["unhold", &id_text]).expect_status(0);
-    let same: bool = db.scalar("SELECT next_recovery_at = '2126-01-01T00:00:00Z' FROM wh_dead_letters").await;
+    let same: bool = db
+        .scalar("SELECT next_recovery_at = '2126-01-01T00:00:00Z' FROM wh_dead_letters")
+        .await;
     assert!(same && !is_due(&db, id).await);
 }
 
@@ -183,7 +219,10 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
         for id in [by_operator, by_service] {
             let before = state(&db, id).await;
             let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
-            assert!(output.stdout.contains("--override-disposition"), "{output:?}");
+            assert!(
+                output.stdout.contains("--override-disposition"),
+                "{output:?}"
+            );
             screens.add(&output);
             assert_eq!(state(&db, id).await, before);
             run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
@@ -199,11 +238,23 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
 
 async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
-    let id = db.insert(DeadLetter::outbox().status(2).column("operator_disposition", 2)).await;
+    let id = db
+        .insert(
+            DeadLetter::outbox()
+                .status(2)
+                .column("operator_disposition", 2),
+        )
+        .await;
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
-    listener.listen(&format!("wh_work_i_{instance}")).await.unwrap();
+    listener
+        .listen(&format!("wh_work_i_{instance}"))
+        .await
+        .unwrap();
     run(&db, &["retry-by-service", &id.to_string()]).expect_status(0);
-    let ring = tokio::time::timeout(Duration::from_secs(10), listener.recv()).await.unwrap().unwrap();
+    let ring = tokio::time::timeout(Duration::from_secs(10), listener.recv())
+        .await
+        .unwrap()
+        .unwrap();
     assert_eq!(ring.payload(), "deadletter");
     assert_eq!(state(&db, id).await, (0, 1));
     assert!(is_due(&db, id).await);
@@ -211,21 +262,46 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
 
 async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
     let id = db.insert(DeadLetter::perspective()).await;
-    run(&db, &["retry-by-service", &id.to_string(), "--at", "2126-01-01T00:00:00Z"]).expect_status(0);
+    run(
+        &db,
+        &[
+            "retry-by-service",
+            &id.to_string(),
+            "--at",
+            "2126-01-01T00:00:00Z",
+        ],
+    )
+    .expect_status(0);
     assert!(!is_due(&db, id).await);
-    let then: bool =
-        db.scalar("SELECT EXISTS (SELECT FROM fetch_dead_letters_due('2126-01-01T00:00:00Z', 10))").await;
+    let then: bool = db
+        .scalar("SELECT EXISTS (SELECT FROM fetch_dead_letters_due('2126-01-01T00:00:00Z', 10))")
+        .await;
     assert!(then);
-    run(&db, &["retry-by-service", &id.to_string(), "--at", "2h ago"]).expect_status(2);
+    run(
+        &db,
+        &["retry-by-service", &id.to_string(), "--at", "2h ago"],
+    )
+    .expect_status(2);
 }
 
 async fn retry_by_service_goes_by_the_server_s_clock(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let late = Whizbang::new(&db).now("2020-01-01T00:00:00Z");
-    late.args(["dlq", "retry-by-service", &id, "--at", "+2h", "--yes", "--reason", "r"])
-        .run()
-        .expect_status(0);
-    let then: bool = db.scalar("SELECT next_recovery_at > now() + interval '1h' FROM wh_dead_letters").await;
+    late.args([
+        "dlq",
+        "retry-by-service",
+        &id,
+        "--at",
+        "+2h",
+        "--yes",
+        "--reason",
+        "r",
+    ])
+    .run()
+    .expect_status(0);
+    let then: bool = db
+        .scalar("SELECT next_recovery_at > now() + interval '1h' FROM wh_dead_letters")
+        .await;
     assert!(then);
 }
 
@@ -233,7 +309,9 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
     let schedule = Uuid::now_v7();
     for place in ["envelope", "metadata"] {
         let occurrence = json!({"scheduleId": schedule, "deliveryGuarantee": 1});
-        let row = DeadLetter::outbox().status(2).column("operator_disposition", 3);
+        let row = DeadLetter::outbox()
+            .status(2)
+            .column("operator_disposition", 3);
         let row = if place == "envelope" {
             row.column(place, json!({"event_data": {}, "metadata": occurrence}))
         } else {
@@ -241,15 +319,30 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
         };
         let id = db.insert(row).await.to_string();
         // A deploy or a campaign ends such a hold, and asks nobody.
-        for verb in [&["unhold"][..], &["retry-by-service"], &["hold", "--until-deploy"]] {
-            for (flag, code) in
-                [("--override-disposition", "at-most-once"), ("--break-at-most-once", "given-up")]
-            {
-                let output = run(&db, &[verb, &[&id, flag, "-o", "json"]].concat()).expect_status(6);
+        for verb in [
+            &["unhold"][..],
+            &["retry-by-service"],
+            &["hold", "--until-deploy"],
+        ] {
+            for (flag, code) in [
+                ("--override-disposition", "at-most-once"),
+                ("--break-at-most-once", "given-up"),
+            ] {
+                let output =
+                    run(&db, &[verb, &[&id, flag, "-o", "json"]].concat()).expect_status(6);
                 assert_eq!(output.json()["data"][0]["code"], code, "{verb:?} {flag}");
             }
         }
-        run(&db, &["unhold", &id, "--override-disposition", "--break-at-most-once"]).expect_status(0);
+        run(
+            &db,
+            &[
+                "unhold",
+                &id,
+                "--override-disposition",
+                "--break-at-most-once",
+            ],
+        )
+        .expect_status(0);
         // Holding needs no flag, even if the service may already run the message.
         run(&db, &["hold", &id]).expect_status(0);
     }
@@ -257,14 +350,24 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
 
 async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     let mut screens = Screens::new();
-    let id = db.insert(DeadLetter::outbox().column("operator_notes", "as it was")).await;
+    let id = db
+        .insert(DeadLetter::outbox().column("operator_notes", "as it was"))
+        .await;
     run(&db, &["note", &id.to_string(), "called the broker team"]).expect_status(0);
     run(&db, &["note", &id.to_string(), "they answered: größer"]).expect_status(0);
-    let notes: String = db.scalar("SELECT operator_notes FROM wh_dead_letters").await;
+    let notes: String = db
+        .scalar("SELECT operator_notes FROM wh_dead_letters")
+        .await;
     let lines: Vec<&str> = notes.lines().collect();
     assert_eq!(lines[0], "as it was");
-    assert!(lines[1].ends_with("Z ana: called the broker team") && lines[1].starts_with("20"), "{notes}");
-    assert!(lines[2].ends_with("Z ana: they answered: größer"), "{notes}");
+    assert!(
+        lines[1].ends_with("Z ana: called the broker team") && lines[1].starts_with("20"),
+        "{notes}"
+    );
+    assert!(
+        lines[2].ends_with("Z ana: they answered: größer"),
+        "{notes}"
+    );
     assert_eq!(state(&db, id).await, (0, 0));
     // The text is missing: the last argument is an id.
     let forgotten = run(&db, &["note", &id.to_string()]).expect_status(2);
@@ -272,11 +375,21 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     for text in ["-", "two\nlines", "\u{1b}[2J", "\u{202e}gnihton", "  "] {
         run(&db, &["note", &id.to_string(), text]).expect_status(2);
     }
-    assert_eq!(db.scalar::<String>("SELECT operator_notes FROM wh_dead_letters").await, notes);
+    assert_eq!(
+        db.scalar::<String>("SELECT operator_notes FROM wh_dead_letters")
+            .await,
+        notes
+    );
 }
 
 async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
-    let id = db.insert(DeadLetter::outbox().status(3).column("recovered_at", "2026-11-01T00:00:00Z")).await;
+    let id = db
+        .insert(
+            DeadLetter::outbox()
+                .status(3)
+                .column("recovered_at", "2026-11-01T00:00:00Z"),
+        )
+        .await;
     let before = db.checksum_wh_tables().await;
     for verb in ["hold", "unhold", "give-up", "retry-by-service"] {
         let output = run(&db, &[verb, &id.to_string(), "-o", "json"]).expect_status(6);
@@ -288,8 +401,10 @@ async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
 
 async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let recovered =
-        DeadLetter::outbox().source(message).status(3).column("recovered_at", "2026-11-01T00:00:00Z");
+    let recovered = DeadLetter::outbox()
+        .source(message)
+        .status(3)
+        .column("recovered_at", "2026-11-01T00:00:00Z");
     db.insert(recovered).await;
     let open = db.insert(DeadLetter::outbox().source(message)).await;
     run(&db, &["hold", &message.to_string()]).expect_status(0);
@@ -304,7 +419,13 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
         (&json!("ambiguous"), &json!(null), &json!(null))
     );
     for candidate in [open, second] {
-        assert!(item["message"].as_str().unwrap().contains(&candidate.to_string()), "{item}");
+        assert!(
+            item["message"]
+                .as_str()
+                .unwrap()
+                .contains(&candidate.to_string()),
+            "{item}"
+        );
     }
     assert_eq!(before, db.checksum_wh_tables().await);
 }
@@ -312,7 +433,17 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
 async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let id = db.insert(DeadLetter::outbox().source(message)).await;
-    let output = run(&db, &["hold", &id.to_string(), &message.to_string(), &id.to_string(), "-o", "json"]);
+    let output = run(
+        &db,
+        &[
+            "hold",
+            &id.to_string(),
+            &message.to_string(),
+            &id.to_string(),
+            "-o",
+            "json",
+        ],
+    );
     let output = output.expect_status(3);
     let summary = &output.json()["summary"];
     assert_eq!(
@@ -326,10 +457,20 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
     let id = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
     let input = format!("{unknown}\nno-id\u{1b}[2J\n{id}\n");
-    let output = dlq(&db, &["hold", "-", "-o", "json"]).stdin(input).run().expect_status(3);
-    let codes: Vec<Value> =
-        output.json()["data"].as_array().unwrap().iter().map(|item| item["code"].clone()).collect();
-    assert_eq!(codes, [json!("not-found"), Value::Null, json!("malformed-id")]);
+    let output = dlq(&db, &["hold", "-", "-o", "json"])
+        .stdin(input)
+        .run()
+        .expect_status(3);
+    let codes: Vec<Value> = output.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["code"].clone())
+        .collect();
+    assert_eq!(
+        codes,
+        [json!("not-found"), Value::Null, json!("malformed-id")]
+    );
     assert_eq!(output.json()["summary"]["failed"], 2);
     assert_eq!(state(&db, id).await, (2, 2));
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
@@ -340,14 +481,23 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let given_up = db.insert(DeadLetter::outbox().status(4)).await.to_string();
     let before = db.checksum_wh_tables().await;
     for verb in ["hold", "give-up", "retry-by-service", "unhold"] {
-        let program = Whizbang::new(&db).args(["dlq", verb, &open, &given_up, "--reason", "r", "--dry-run"]);
+        let program =
+            Whizbang::new(&db).args(["dlq", verb, &open, &given_up, "--reason", "r", "--dry-run"]);
         let output = program.run().expect_status(0);
         assert!(output.stderr.contains("--yes"), "{}", output.stderr);
         let text = output.stdout + &output.stderr;
-        assert_eq!(text.contains("--override-disposition"), verb != "give-up", "{text}");
+        assert_eq!(
+            text.contains("--override-disposition"),
+            verb != "give-up",
+            "{text}"
+        );
     }
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
@@ -365,20 +515,41 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
 async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
-    Whizbang::new(&db).args(["dlq", "hold", &id, "--yes"]).run().expect_status(2);
-    Whizbang::new(&db).args(["dlq", "hold", &id, "--yes", "--reason", " "]).run().expect_status(2);
-    Whizbang::new(&db).args(["dlq", "note", &id, "text", "--yes"]).run().expect_status(2);
-    Whizbang::new(&db).args(["dlq", "hold", &id, "--reason", "r"]).run().expect_status(5);
-    Whizbang::new(&db).args(["dlq", "hold", "x", "--yes", "--reason", "r"]).run().expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "hold", &id, "--yes"])
+        .run()
+        .expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "hold", &id, "--yes", "--reason", " "])
+        .run()
+        .expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "note", &id, "text", "--yes"])
+        .run()
+        .expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "hold", &id, "--reason", "r"])
+        .run()
+        .expect_status(5);
+    Whizbang::new(&db)
+        .args(["dlq", "hold", "x", "--yes", "--reason", "r"])
+        .run()
+        .expect_status(2);
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let mut worker = db.connect().await;
     let mut lock = worker.begin().await.unwrap();
-    lock.execute("SELECT FROM wh_dead_letters FOR UPDATE").await.unwrap();
+    lock.execute("SELECT FROM wh_dead_letters FOR UPDATE")
+        .await
+        .unwrap();
     let start = || dlq(&db, &["hold", &id, "--lock-timeout", "60s", "-o", "json"]);
     let (first, second) = (start(), start());
     let running = [first.spawn(), second.spawn()];
@@ -391,7 +562,10 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     ends.sort_unstable();
     assert_eq!(ends, [0, 6]);
     assert_eq!(records(&db).await, 2);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
@@ -410,11 +584,25 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     let hold = dlq(&db, &["hold", &id]).env("WHIZBANG_DATABASE_URL", url);
     let output = hold.run().expect_status(9);
-    screens.add_text("error", output.stderr.lines().find(|line| line.starts_with("error")).unwrap());
+    screens.add_text(
+        "error",
+        output
+            .stderr
+            .lines()
+            .find(|line| line.starts_with("error"))
+            .unwrap(),
+    );
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 
-    db.execute(&format!("GRANT EXECUTE ON FUNCTION whizbang_operator.append_audit TO {role}")).await;
+    db.execute(&format!(
+        "GRANT EXECUTE ON FUNCTION whizbang_operator.append_audit TO {role}"
+    ))
+    .await;
     hold.run().expect_status(0);
     assert_eq!(records(&db).await, 1);
 }
@@ -423,11 +611,21 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
 async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     let db = TestDatabase::new(Era::EPlus).await;
     let message = Uuid::now_v7();
-    let first = db.insert(DeadLetter::outbox().source(message).at("-3m").status(2)).await;
-    db.insert(DeadLetter::outbox().source(message).at("-2m").status(2).column("operator_disposition", 2))
+    let first = db
+        .insert(DeadLetter::outbox().source(message).at("-3m").status(2))
         .await;
-    db.insert(DeadLetter::inbox().source(message).at("-1m")).await;
-    let refused = run(&db, &["retry-by-service", &first.to_string(), "-o", "json"]).expect_status(6);
+    db.insert(
+        DeadLetter::outbox()
+            .source(message)
+            .at("-2m")
+            .status(2)
+            .column("operator_disposition", 2),
+    )
+    .await;
+    db.insert(DeadLetter::inbox().source(message).at("-1m"))
+        .await;
+    let refused =
+        run(&db, &["retry-by-service", &first.to_string(), "-o", "json"]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "other-incarnation");
 }
 
@@ -438,11 +636,18 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
         let message = Uuid::now_v7();
         let mut ids = Vec::new();
         for at in ["-3m", "-2m", "-1m"] {
-            ids.push(db.insert(DeadLetter::outbox().source(message).at(at).status(4)).await.to_string());
+            ids.push(
+                db.insert(DeadLetter::outbox().source(message).at(at).status(4))
+                    .await
+                    .to_string(),
+            );
         }
-        run(&db, &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"]).expect_status(3);
-        let pending =
-            "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters WHERE recovery_status = 0";
+        run(
+            &db,
+            &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"],
+        )
+        .expect_status(3);
+        let pending = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters WHERE recovery_status = 0";
         assert_eq!(db.scalar::<String>(pending).await, ids[2]);
     }
 }
@@ -450,12 +655,17 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
-    db.execute("SET session_replication_role = replica; DELETE FROM whizbang_operator.audit_head").await;
+    db.execute("SET session_replication_role = replica; DELETE FROM whizbang_operator.audit_head")
+        .await;
     let before = db.checksum_wh_tables().await;
     let output = run(&db, &["hold", &id]).expect_status(11);
     screens.add_text("stderr", &output.stderr);
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
@@ -468,16 +678,37 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
     )))
     .await
     .unwrap();
-    run(&db, &["hold", &first.to_string(), "--lock-timeout", "100ms"]).expect_status(6);
-    let output = run(&db, &["hold", &first.to_string(), &second.to_string(), "-o", "json"]).expect_status(3);
+    run(
+        &db,
+        &["hold", &first.to_string(), "--lock-timeout", "100ms"],
+    )
+    .expect_status(6);
+    let output = run(
+        &db,
+        &[
+            "hold",
+            &first.to_string(),
+            &second.to_string(),
+            "-o",
+            "json",
+        ],
+    )
+    .expect_status(3);
     assert_eq!(output.json()["data"][0]["code"], "locked");
     lock.rollback().await.unwrap();
-    assert_eq!((state(&db, first).await, state(&db, second).await), ((0, 0), (2, 2)));
+    assert_eq!(
+        (state(&db, first).await, state(&db, second).await),
+        ((0, 0), (2, 2))
+    );
 }
 
 async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     let id = db
-        .insert(DeadLetter::outbox().column("next_recovery_at", "infinity").column("operator_notes", "n"))
+        .insert(
+            DeadLetter::outbox()
+                .column("next_recovery_at", "infinity")
+                .column("operator_notes", "n"),
+        )
         .await;
     let row = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
     let before: Value = db.scalar(row).await;
@@ -495,8 +726,13 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let message = Uuid::now_v7();
-    let other = db.insert(DeadLetter::inbox().source(message).at("-2h")).await;
-    let newest = db.insert(DeadLetter::inbox().source(message).at("-1h")).await.to_string();
+    let other = db
+        .insert(DeadLetter::inbox().source(message).at("-2h"))
+        .await;
+    let newest = db
+        .insert(DeadLetter::inbox().source(message).at("-1h"))
+        .await
+        .to_string();
     for verb in ["hold", "give-up"] {
         let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
         screens.add_text(verb, only_warning_about(&output, other));
@@ -509,10 +745,18 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
             continue; // There the service itself holds such a one when the message dies again.
         }
         let message = Uuid::now_v7();
-        let other = db.insert(DeadLetter::inbox().source(message).at("-2h").status(status)).await;
-        let newest = db.insert(DeadLetter::inbox().source(message).at("-1h")).await.to_string();
+        let other = db
+            .insert(DeadLetter::inbox().source(message).at("-2h").status(status))
+            .await;
+        let newest = db
+            .insert(DeadLetter::inbox().source(message).at("-1h"))
+            .await
+            .to_string();
         let output = run(&db, &["hold", &newest, "-o", "json"]).expect_status(0);
-        screens.add_text(&format!("the other has status {status}"), only_warning_about(&output, other));
+        screens.add_text(
+            &format!("the other has status {status}"),
+            only_warning_about(&output, other),
+        );
         run(&db, &["unhold", &other.to_string()]).expect_status(6);
     }
 }
@@ -521,12 +765,19 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
 fn only_warning_about(output: &Output, id: Uuid) -> String {
     let mut warnings: Vec<String> =
         serde_json::from_value(output.json()["data"][0]["warnings"].clone()).unwrap();
-    assert!(warnings.len() == 1 && warnings[0].contains(&id.to_string()), "{warnings:?}");
+    assert!(
+        warnings.len() == 1 && warnings[0].contains(&id.to_string()),
+        "{warnings:?}"
+    );
     warnings.remove(0)
 }
 
 /// Verbs that let the service run a message, now or later.
-const HANDOVERS: [&[&str]; 3] = [&["unhold"], &["retry-by-service"], &["hold", "--until-deploy"]];
+const HANDOVERS: [&[&str]; 3] = [
+    &["unhold"],
+    &["retry-by-service"],
+    &["hold", "--until-deploy"],
+];
 
 async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
@@ -535,24 +786,42 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
         // Disposition 3 can be overridden, but the objection to running twice cannot.
         let older = table.dead_letter().source(message).at("-2h").status(2);
         let older = db.insert(older.column("operator_disposition", 3)).await;
-        let newer = db.insert(table.dead_letter().source(message).at("-1h").status(2)).await;
+        let newer = db
+            .insert(table.dead_letter().source(message).at("-1h").status(2))
+            .await;
         let refused = |code: &str, named: Option<Uuid>| {
             for verb in HANDOVERS {
-                let given = ["--override-disposition", "--break-at-most-once", "--assume-own", "-o", "json"];
-                let output = run(&db, &[verb, &[&older.to_string()], &given].concat()).expect_status(6);
+                let given = [
+                    "--override-disposition",
+                    "--break-at-most-once",
+                    "--assume-own",
+                    "-o",
+                    "json",
+                ];
+                let output =
+                    run(&db, &[verb, &[&older.to_string()], &given].concat()).expect_status(6);
                 let item = &output.json()["data"][0];
                 assert_eq!(item["code"], code, "{verb:?} {table:?}: {item}");
                 let message = item["message"].as_str().unwrap();
-                assert!(named.is_none_or(|id| message.contains(&id.to_string())), "{item}");
-                assert!(!output.stdout.contains("whizbang replay"), "{verb:?}: {}", output.stdout);
+                assert!(
+                    named.is_none_or(|id| message.contains(&id.to_string())),
+                    "{item}"
+                );
+                assert!(
+                    !output.stdout.contains("whizbang replay"),
+                    "{verb:?}: {}",
+                    output.stdout
+                );
             }
         };
         refused("other-incarnation", Some(newer));
         let of_newer = format!("WHERE dead_letter_id = '{newer}'");
         let recovered = "SET recovery_status = 3, recovered_at = now()";
-        db.execute(&format!("UPDATE wh_dead_letters {recovered} {of_newer}")).await;
+        db.execute(&format!("UPDATE wh_dead_letters {recovered} {of_newer}"))
+            .await;
         refused("ran-since", Some(newer));
-        db.execute(&format!("DELETE FROM wh_dead_letters {of_newer}")).await;
+        db.execute(&format!("DELETE FROM wh_dead_letters {of_newer}"))
+            .await;
         db.insert(work).await;
         refused("already-back", None);
     }
@@ -561,7 +830,9 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
 async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     let message = Uuid::now_v7();
     let dead = |at| DeadLetter::outbox().source(message).at(at);
-    let recovered = dead("-3h").status(3).column("recovered_at", crate::support::row::time("-2h"));
+    let recovered = dead("-3h")
+        .status(3)
+        .column("recovered_at", crate::support::row::time("-2h"));
     db.insert(recovered).await;
     db.insert(dead("-90min").status(4)).await;
     let last = db.insert(dead("-1h").status(2)).await.to_string();
@@ -578,20 +849,36 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     ))
     .await;
     for table in WorkTable::ALL {
-        let letter = table.dead_letter().status(2).column("operator_disposition", 2);
-        let id = db.insert(letter.column("dead_lettered_by", json!(mover))).await.to_string();
+        let letter = table
+            .dead_letter()
+            .status(2)
+            .column("operator_disposition", 2);
+        let id = db
+            .insert(letter.column("dead_lettered_by", json!(mover)))
+            .await
+            .to_string();
         let before = db.checksum_wh_tables().await;
         for verb in HANDOVERS {
             let given = ["--schema", "orders_svc", "--assume-own", "-o", "json"];
             let output = run(&db, &[verb, &[&id], &given].concat()).expect_status(6);
-            assert_eq!(output.json()["data"][0]["code"], "foreign", "{verb:?} {table:?}");
+            assert_eq!(
+                output.json()["data"][0]["code"],
+                "foreign",
+                "{verb:?} {table:?}"
+            );
             assert!(output.stdout.contains("billing_svc"), "{}", output.stdout);
         }
         assert_eq!(before, db.checksum_wh_tables().await);
         // Keeping it from the wrong service needs no flag. The report names the owner.
-        let output = run(&db, &["give-up", &id, "--schema", "orders_svc", "-o", "json"]).expect_status(0);
+        let output = run(
+            &db,
+            &["give-up", &id, "--schema", "orders_svc", "-o", "json"],
+        )
+        .expect_status(0);
         assert!(
-            output.json()["data"][0]["warnings"].to_string().contains("billing_svc"),
+            output.json()["data"][0]["warnings"]
+                .to_string()
+                .contains("billing_svc"),
             "{}",
             output.stdout
         );
@@ -601,17 +888,31 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
 async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {
-        let held = || DeadLetter::inbox().status(2).column("operator_disposition", 2);
+        let held = || {
+            DeadLetter::inbox()
+                .status(2)
+                .column("operator_disposition", 2)
+        };
         // Where there is one service, it can be nobody else's.
-        run(&db, &[verb, &[&db.insert(held()).await.to_string()]].concat()).expect_status(0);
+        run(
+            &db,
+            &[verb, &[&db.insert(held()).await.to_string()]].concat(),
+        )
+        .expect_status(0);
         let (unknown, own) = (
             db.insert(held()).await.to_string(),
-            db.insert(held().column("dead_lettered_by", json!(instance))).await.to_string(),
+            db.insert(held().column("dead_lettered_by", json!(instance)))
+                .await
+                .to_string(),
         );
         add_billing_service(&db).await;
         let schema = ["--schema", "orders_svc", "-o", "json"];
         let output = run(&db, &[verb, &[&unknown], &schema].concat()).expect_status(6);
-        assert_eq!(output.json()["data"][0]["code"], "owner-unknown", "{verb:?}");
+        assert_eq!(
+            output.json()["data"][0]["code"],
+            "owner-unknown",
+            "{verb:?}"
+        );
         run(&db, &[verb, &[&unknown, "--assume-own"], &schema].concat()).expect_status(0);
         run(&db, &[verb, &[&own], &schema].concat()).expect_status(0);
         db.execute("DROP SCHEMA billing_svc CASCADE").await;
@@ -621,35 +922,61 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
 async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
     let later = "2126-01-01T00:00:00Z";
     // Held by us and then by the service, after a failed recovery or a deploy.
-    for since in ["", "recovery_attempts = recovery_attempts + 1", "retried_on_generations = '{next}'"] {
-        let id = db.insert(DeadLetter::inbox().column("next_recovery_at", later)).await;
+    for since in [
+        "",
+        "recovery_attempts = recovery_attempts + 1",
+        "retried_on_generations = '{next}'",
+    ] {
+        let id = db
+            .insert(DeadLetter::inbox().column("next_recovery_at", later))
+            .await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
         if since.is_empty() {
             run(&db, &["unhold", &id.to_string()]).expect_status(0);
         } else {
-            db.execute(&format!("UPDATE wh_dead_letters SET {since} WHERE dead_letter_id = '{id}'")).await;
+            db.execute(&format!(
+                "UPDATE wh_dead_letters SET {since} WHERE dead_letter_id = '{id}'"
+            ))
+            .await;
         }
-        db.execute(&format!("SELECT mark_dead_letter_holding('{id}')")).await;
+        db.execute(&format!("SELECT mark_dead_letter_holding('{id}')"))
+            .await;
         let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
-        assert!(!output.stdout.contains("2126-01-01"), "{since}: {}", output.stdout);
+        assert!(
+            !output.stdout.contains("2126-01-01"),
+            "{since}: {}",
+            output.stdout
+        );
         assert!(is_due(&db, id).await, "{since}");
     }
 }
 
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let id =
-        db.insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await.to_string();
+    let id = db
+        .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await
+        .to_string();
     run(&db, &["hold", &id]).expect_status(0);
     let told = |schema: &str| {
-        let args = ["unhold", &id, "--assume-own", "--dry-run", "--schema", schema];
+        let args = [
+            "unhold",
+            &id,
+            "--assume-own",
+            "--dry-run",
+            "--schema",
+            schema,
+        ];
         run(&db, &args).expect_status(0).stdout
     };
     assert!(told("orders_svc").contains("2126-01-01"));
     add_billing_service(&db).await;
     if db.era() != Era::B {
         // The move out of public left a copy in each service (facts §0).
-        db.execute("INSERT INTO billing_svc.wh_dead_letters SELECT * FROM orders_svc.wh_dead_letters").await;
+        db.execute(
+            "INSERT INTO billing_svc.wh_dead_letters SELECT * FROM orders_svc.wh_dead_letters",
+        )
+        .await;
     }
     let told = told("billing_svc");
     assert!(!told.contains("2126-01-01"), "{told}");
@@ -663,8 +990,10 @@ async fn shared_dead_letters_of_several_services_have_no_known_owner() {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let alone = run(&db, &["hold", &id]).expect_status(0);
     screens.add(&alone);
-    db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)")
-        .await;
+    db.execute(
+        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
+    )
+    .await;
     run(&db, &["unhold", &id]).expect_status(2);
     let shared = run(&db, &["give-up", &id, "--schema", "orders_svc"]).expect_status(0);
     screens.add(&shared);
@@ -676,6 +1005,10 @@ async fn without_dead_letters_the_missing_table_is_named() {
     let id = Uuid::now_v7().to_string();
     for args in [["hold", &id].as_slice(), &["note", &id, "text"]] {
         let output = run(&db, args).expect_status(7);
-        assert!(output.stderr.contains("wh_dead_letters"), "{}", output.stderr);
+        assert!(
+            output.stderr.contains("wh_dead_letters"),
+            "{}",
+            output.stderr
+        );
     }
 }

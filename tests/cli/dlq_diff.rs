@@ -21,11 +21,17 @@ on_every_era!(
 
 fn diff(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Output {
     let ids = ids.iter().map(Uuid::to_string);
-    Whizbang::new(db).args(["dlq", "diff"]).args(ids).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(["dlq", "diff"])
+        .args(ids)
+        .args(args.iter().copied())
+        .run()
 }
 
 fn report(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Value {
-    diff(db, ids, &[args, &["-o", "json"]].concat()).expect_status(0).json()
+    diff(db, ids, &[args, &["-o", "json"]].concat())
+        .expect_status(0)
+        .json()
 }
 
 async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
@@ -71,8 +77,10 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
 async fn equal_documents_have_no_differences_however_they_are_written(db: TestDatabase) {
     let mut screens = Screens::new();
     let long = "1234567890123456789012345678901234567890";
-    let bodies =
-        [format!("{{\"b\": {long}.0, \"a\": [1e2]}}"), format!("{{\"a\": [100.00], \"b\": {long}}}")];
+    let bodies = [
+        format!("{{\"b\": {long}.0, \"a\": [1e2]}}"),
+        format!("{{\"a\": [100.00], \"b\": {long}}}"),
+    ];
     let mut ids = Vec::new();
     for body in bodies {
         let id = db.insert(DeadLetter::outbox()).await;
@@ -91,7 +99,9 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
     ))
     .await;
     let output = diff(&db, &ids, &["-o", "ndjson"]).expect_status(0);
-    assert!(output.stdout.contains(&format!("{long}.0")) && output.stdout.contains(&format!("{long}1")));
+    assert!(
+        output.stdout.contains(&format!("{long}.0")) && output.stdout.contains(&format!("{long}1"))
+    );
 }
 
 async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
@@ -99,11 +109,23 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
         DeadLetter::outbox()
             .body(json!({"user": {"password": secret, "name": "Ann"}, "card": {"number": secret}}))
     };
-    let ids = [db.insert(with("hunter2")).await, db.insert(with("correct horse")).await];
+    let ids = [
+        db.insert(with("hunter2")).await,
+        db.insert(with("correct horse")).await,
+    ];
     let output = diff(&db, &ids, &["-o", "json"]).expect_status(0);
-    assert!(!output.stdout.contains("hunter2") && !output.stdout.contains("horse"), "{}", output.stdout);
+    assert!(
+        !output.stdout.contains("hunter2") && !output.stdout.contains("horse"),
+        "{}",
+        output.stdout
+    );
     let rows = output.json()["data"].clone();
-    let paths: Vec<_> = rows.as_array().unwrap().iter().map(|row| row["path"].as_str().unwrap()).collect();
+    let paths: Vec<_> = rows
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["path"].as_str().unwrap())
+        .collect();
     assert_eq!(paths, ["body.card", "body.user.password"]);
     assert_eq!(rows[0]["left"], "[redacted]");
     let raw = report(&db, &ids, &["--raw"]);
@@ -116,15 +138,32 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
 
 async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let event = db.insert(Row::stored_event(stream, 1).body(json!({"orderId": "4711", "total": 12.5}))).await;
+    let event = db
+        .insert(Row::stored_event(stream, 1).body(json!({"orderId": "4711", "total": 12.5})))
+        .await;
     let letter = DeadLetter::outbox().source(event).stream(stream);
-    let same = db.insert(letter.clone().body(json!({"orderId": "4711", "total": 12.5}))).await;
+    let same = db
+        .insert(
+            letter
+                .clone()
+                .body(json!({"orderId": "4711", "total": 12.5})),
+        )
+        .await;
     assert_eq!(report(&db, &[same], &[])["data"], json!([]));
     // The event store has no envelopes.
-    let enveloped = json!({"id": event, "p": {"orderId": "4711", "total": 12.5}, "h": [{"to": "orders"}]});
-    let enveloped = db.insert(letter.clone().id(Uuid::now_v7()).body(enveloped)).await;
+    let enveloped =
+        json!({"id": event, "p": {"orderId": "4711", "total": 12.5}, "h": [{"to": "orders"}]});
+    let enveloped = db
+        .insert(letter.clone().id(Uuid::now_v7()).body(enveloped))
+        .await;
     assert_eq!(report(&db, &[enveloped], &[])["data"], json!([]));
-    let other = db.insert(letter.id(Uuid::now_v7()).body(json!({"orderId": "4712", "total": 12.5}))).await;
+    let other = db
+        .insert(
+            letter
+                .id(Uuid::now_v7())
+                .body(json!({"orderId": "4712", "total": 12.5})),
+        )
+        .await;
     let found = report(&db, &[other], &[]);
     assert_eq!(
         found["data"],
@@ -136,11 +175,18 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
 async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
-    let letter = |total: i32| DeadLetter::outbox().source(message).body(json!({"total": total}));
+    let letter = |total: i32| {
+        DeadLetter::outbox()
+            .source(message)
+            .body(json!({"total": total}))
+    };
     let first = db.insert(letter(1)).await;
     let second = db.insert(letter(2)).await;
     let output = diff(&db, &[first, message], &["-o", "json"]).expect_status(0);
-    assert_eq!(output.json()["summary"]["right"], format!("dead letter {second}"));
+    assert_eq!(
+        output.json()["summary"]["right"],
+        format!("dead letter {second}")
+    );
     screens.add_text("stderr", &output.stderr);
     assert_eq!(output.json()["data"][0]["right"], 2);
 }
@@ -155,5 +201,8 @@ async fn a_diff_without_a_counterpart_is_refused(db: TestDatabase) {
     let projection = db.insert(DeadLetter::perspective()).await;
     let output = diff(&db, &[projection], &[]).expect_status(6);
     screens.add(&output);
-    Whizbang::new(&db).args(["dlq", "diff", "nonsense"]).run().expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "diff", "nonsense"])
+        .run()
+        .expect_status(2);
 }

@@ -25,13 +25,19 @@ on_every_era!(
 on_eras!([era_c C, era_e_plus EPlus] an_export_takes_as_many_pages_as_it_needs);
 
 fn export(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(["dlq", "export"]).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(["dlq", "export"])
+        .args(args.iter().copied())
+        .run()
 }
 
 /// The lines as the server itself writes them.
 async fn expected(db: &TestDatabase) -> String {
     let mut connection = db.connect().await;
-    sqlx::query("SET timezone = 'UTC'").execute(&mut connection).await.unwrap();
+    sqlx::query("SET timezone = 'UTC'")
+        .execute(&mut connection)
+        .await
+        .unwrap();
     let lines = "SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) FROM wh_dead_letters AS d";
     sqlx::query_scalar::<_, Option<String>>(lines)
         .fetch_one(&mut connection)
@@ -42,9 +48,15 @@ async fn expected(db: &TestDatabase) -> String {
 
 async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
     let mut screens = Screens::new();
-    db.insert(DeadLetter::outbox().error("two\nlines \"quoted\" \u{1b}[2J \u{1f600}").at("infinity")).await;
-    let odd =
-        db.insert(DeadLetter::inbox().column("retried_on_generations", json!(["1.0", "a,\"b\""]))).await;
+    db.insert(
+        DeadLetter::outbox()
+            .error("two\nlines \"quoted\" \u{1b}[2J \u{1f600}")
+            .at("infinity"),
+    )
+    .await;
+    let odd = db
+        .insert(DeadLetter::inbox().column("retried_on_generations", json!(["1.0", "a,\"b\""])))
+        .await;
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope = '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": \"\\u00e9\"}}}}'
          WHERE dead_letter_id = '{odd}'"
@@ -53,7 +65,11 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
     db.insert(DeadLetter::perspective()).await;
     let output = export(&db, &[]).expect_status(0);
     assert_eq!(output.stdout, expected(&db).await);
-    assert!(output.stdout.contains("1234567890123456789012345678901234567890.10"));
+    assert!(
+        output
+            .stdout
+            .contains("1234567890123456789012345678901234567890.10")
+    );
     screens.add_text("stderr", &output.stderr);
     for line in output.stdout.lines() {
         serde_json::from_str::<Value>(line).unwrap();
@@ -61,8 +77,21 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
 }
 
 async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase) {
-    assert_eq!(export(&db, &["-o", "csv"]).expect_status(0).stdout.lines().count(), 1);
-    let id = db.insert(DeadLetter::inbox().error("a,\"b\"\nc").column("operator_notes", "")).await;
+    assert_eq!(
+        export(&db, &["-o", "csv"])
+            .expect_status(0)
+            .stdout
+            .lines()
+            .count(),
+        1
+    );
+    let id = db
+        .insert(
+            DeadLetter::inbox()
+                .error("a,\"b\"\nc")
+                .column("operator_notes", ""),
+        )
+        .await;
     let output = export(&db, &["-o", "csv"]).expect_status(0).stdout;
     let (heading, row) = output.split_once("\r\n").unwrap();
     let columns: Vec<String> = db
@@ -73,13 +102,20 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
         .await;
     assert_eq!(heading, columns.join(","));
     assert!(row.starts_with(&format!("{id},wh_inbox,")), "{row}");
-    assert!(row.contains(",\"a,\"\"b\"\"\nc\",") && row.contains(",\"\","), "{row}");
+    assert!(
+        row.contains(",\"a,\"\"b\"\"\nc\",") && row.contains(",\"\","),
+        "{row}"
+    );
 }
 
 async fn what_the_filter_leaves_out_is_not_exported(db: TestDatabase) {
-    let wanted = db.insert(DeadLetter::outbox().error("A.OneException: one")).await;
-    db.insert(DeadLetter::outbox().error("A.TwoException: two")).await;
-    db.insert(DeadLetter::inbox().error("A.OneException: one")).await;
+    let wanted = db
+        .insert(DeadLetter::outbox().error("A.OneException: one"))
+        .await;
+    db.insert(DeadLetter::outbox().error("A.TwoException: two"))
+        .await;
+    db.insert(DeadLetter::inbox().error("A.OneException: one"))
+        .await;
     let signature = Whizbang::new(&db)
         .args(["dlq", "list", "--error-contains", "One", "-o", "json"])
         .run()
@@ -107,15 +143,26 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
         let id = |line| serde_json::from_str::<Value>(line).unwrap()["dead_letter_id"].clone();
         output.stdout.lines().map(id).collect::<Vec<_>>()
     };
-    let (named, message, unknown) = (named.to_string(), message.to_string(), Uuid::now_v7().to_string());
+    let (named, message, unknown) = (
+        named.to_string(),
+        message.to_string(),
+        Uuid::now_v7().to_string(),
+    );
     let mut both = [json!(named), json!(of_message)];
     both.sort_by_key(Value::to_string);
     assert_eq!(exported(&[&message, &named], 0), both);
-    assert_eq!(exported(&[&message, &named, "--table", "inbox"], 0), [json!(of_message)]);
+    assert_eq!(
+        exported(&[&message, &named, "--table", "inbox"], 0),
+        [json!(of_message)]
+    );
     assert_eq!(exported(&[&named, &unknown], 3), [json!(named)]);
     assert_eq!(exported(&[&unknown], 6), [json!(null); 0]);
     // A list that found nothing exports nothing.
-    let piped = Whizbang::new(&db).args(["dlq", "export", "-"]).stdin("").run().expect_status(0);
+    let piped = Whizbang::new(&db)
+        .args(["dlq", "export", "-"])
+        .stdin("")
+        .run()
+        .expect_status(0);
     assert_eq!(piped.stdout, "");
 }
 
@@ -136,15 +183,23 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     .await;
     let output = export(&db, &[]).expect_status(0);
     let expected = expected(&db).await;
-    assert!(output.stdout == expected, "{} bytes, not {}", output.stdout.len(), expected.len());
+    assert!(
+        output.stdout == expected,
+        "{} bytes, not {}",
+        output.stdout.len(),
+        expected.len()
+    );
     screens.add_text("stderr", &output.stderr);
 }
 
 async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
-    let program =
-        |args: &[&str]| Whizbang::new(&db).args(["dlq", "export", "--to"]).args(args.iter().copied());
+    let program = |args: &[&str]| {
+        Whizbang::new(&db)
+            .args(["dlq", "export", "--to"])
+            .args(args.iter().copied())
+    };
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters.ndjson");
     let name = file.to_str().unwrap();
@@ -164,11 +219,14 @@ async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDat
     program(&[name, "--force"]).run().expect_status(0);
     assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
-    program(&[folder.path().join("no/such/folder").to_str().unwrap()]).run().expect_status(74);
+    program(&[folder.path().join("no/such/folder").to_str().unwrap()])
+        .run()
+        .expect_status(74);
 }
 
 async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().error(&"x".repeat(500_000))).await;
+    db.insert(DeadLetter::outbox().error(&"x".repeat(500_000)))
+        .await;
     let folder = tempfile::tempdir().unwrap();
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
@@ -186,7 +244,10 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
             break;
         }
     }
-    assert!(!seen.contains("transaction") && !running.is_finished(), "{seen}");
+    assert!(
+        !seen.contains("transaction") && !running.is_finished(),
+        "{seen}"
+    );
     drop(reader);
     running.join().unwrap();
 }

@@ -24,11 +24,17 @@ on_every_era!(
 on_every_era!(always: groups_of_several_services_stay_apart);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(["dlq", "groups", "-o", "json"]).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(["dlq", "groups", "-o", "json"])
+        .args(args.iter().copied())
+        .run()
 }
 
 fn groups(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
-    run(db, args).expect_status(0).json()["data"].as_array().unwrap().clone()
+    run(db, args).expect_status(0).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 fn timeout(order: u32) -> String {
@@ -44,28 +50,53 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
     for table in WorkTable::ALL {
         let mut failing = || {
             order += 1;
-            table.row().attempts(12).failures(12).failed(&timeout(order))
+            table
+                .row()
+                .attempts(12)
+                .failures(12)
+                .failed(&timeout(order))
         };
         let dead = db.insert(failing()).await;
         db.insert(failing()).await;
         Whizbang::new(&db)
-            .args(["promote", &dead.to_string(), "--generation", "1.0", "--reason", "poison", "--yes"])
+            .args([
+                "promote",
+                &dead.to_string(),
+                "--generation",
+                "1.0",
+                "--reason",
+                "poison",
+                "--yes",
+            ])
             .run()
             .expect_status(0);
     }
     let found = groups(&db, &["--work"]);
     assert_eq!(found.len(), 1, "{found:?}");
-    assert_eq!((&found[0]["count"], &found[0]["work_rows"]), (&json!(3), &json!(3)));
+    assert_eq!(
+        (&found[0]["count"], &found[0]["work_rows"]),
+        (&json!(3), &json!(3))
+    );
     assert_eq!(groups(&db, &[])[0]["work_rows"], Value::Null);
 
     // An error seen only in work rows forms a group with zero dead letters.
-    db.insert(Row::outbox().failed("System.FormatException: no such currency")).await;
+    db.insert(Row::outbox().failed("System.FormatException: no such currency"))
+        .await;
     let found = groups(&db, &["--work"]);
     assert_eq!(found.len(), 2);
-    assert_eq!((&found[1]["count"], &found[1]["work_rows"]), (&json!(0), &json!(1)));
-    assert_eq!((&found[1]["first_seen"], &found[1]["new"]), (&Value::Null, &Value::Null));
+    assert_eq!(
+        (&found[1]["count"], &found[1]["work_rows"]),
+        (&json!(0), &json!(1))
+    );
+    assert_eq!(
+        (&found[1]["first_seen"], &found[1]["new"]),
+        (&Value::Null, &Value::Null)
+    );
     assert_eq!(groups(&db, &["--work", "--table", "broker"]).len(), 0);
-    assert_eq!(groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"], 1);
+    assert_eq!(
+        groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"],
+        1
+    );
     let refused = run(&db, &["--work", "--status", "held"]).expect_status(2);
     screens.add(&refused);
 }
@@ -73,10 +104,19 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
 async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = |order, at: &str| DeadLetter::outbox().error(&timeout(order)).at(at);
-    db.insert(letter(1, "2026-03-01T10:00:00Z").stream(stream)).await;
-    db.insert(letter(2, "2026-03-01T12:00:00Z").stream(stream).column("error_fingerprint", "aa11")).await;
-    let sample = db.insert(letter(3, "2026-03-01T14:00:00Z").column("error_fingerprint", "bb22")).await;
-    db.insert(letter(4, "2026-03-01T11:00:00Z").column("stream_id", Value::Null)).await;
+    db.insert(letter(1, "2026-03-01T10:00:00Z").stream(stream))
+        .await;
+    db.insert(
+        letter(2, "2026-03-01T12:00:00Z")
+            .stream(stream)
+            .column("error_fingerprint", "aa11"),
+    )
+    .await;
+    let sample = db
+        .insert(letter(3, "2026-03-01T14:00:00Z").column("error_fingerprint", "bb22"))
+        .await;
+    db.insert(letter(4, "2026-03-01T11:00:00Z").column("stream_id", Value::Null))
+        .await;
     let found = groups(&db, &[]);
     assert_eq!(found.len(), 1);
     let group = &found[0];
@@ -84,17 +124,24 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     assert_eq!(group["first_seen"], "2026-03-01T10:00:00.000000Z");
     assert_eq!(group["last_seen"], "2026-03-01T14:00:00.000000Z");
     assert_eq!(group["sample_id"], json!(sample));
-    assert_eq!(group["sample_error"], "System.TimeoutException: order 3 took longer than 3s");
+    assert_eq!(
+        group["sample_error"],
+        "System.TimeoutException: order 3 took longer than 3s"
+    );
     assert_eq!(group["fingerprints"], json!(["aa11", "bb22"]));
     let error = group["error"].as_str().unwrap();
-    assert!(error.starts_with("System.TimeoutException: order") && !error.contains('3'), "{error}");
+    assert!(
+        error.starts_with("System.TimeoutException: order") && !error.contains('3'),
+        "{error}"
+    );
 }
 
 async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
     for order in 0..3 {
         db.insert(DeadLetter::inbox().error(&timeout(order))).await;
     }
-    db.insert(DeadLetter::inbox().error("System.FormatException: no such currency")).await;
+    db.insert(DeadLetter::inbox().error("System.FormatException: no such currency"))
+        .await;
     for group in groups(&db, &[]) {
         let signature = group["signature"].as_str().unwrap();
         let listed = Whizbang::new(&db)
@@ -104,25 +151,52 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
         assert_eq!(json!(listed.stdout.lines().count()), group["count"]);
         let alone = run(&db, &["--signature", signature]).json();
         assert_eq!(
-            (alone["data"].as_array().unwrap().len(), &alone["summary"]["total"]),
+            (
+                alone["data"].as_array().unwrap().len(),
+                &alone["summary"]["total"]
+            ),
             (1, &group["count"])
         );
         let held = Whizbang::new(&db)
-            .args(["dlq", "hold", "--signature", signature, "--reason", "no", "--yes", "-o", "json"])
+            .args([
+                "dlq",
+                "hold",
+                "--signature",
+                signature,
+                "--reason",
+                "no",
+                "--yes",
+                "-o",
+                "json",
+            ])
             .run()
             .expect_status(0);
         assert_eq!(held.json()["summary"]["done"], group["count"]);
     }
-    let signatures = Whizbang::new(&db).args(["dlq", "groups", "-o", "ids"]).run().expect_status(0);
+    let signatures = Whizbang::new(&db)
+        .args(["dlq", "groups", "-o", "ids"])
+        .run()
+        .expect_status(0);
     assert_eq!(signatures.stdout.lines().count(), 2);
 }
 
 async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: TestDatabase) {
     let letter = |error: &str, generation: &str, at: &str| {
-        DeadLetter::outbox().error(error).generation(generation).at(at)
+        DeadLetter::outbox()
+            .error(error)
+            .generation(generation)
+            .at(at)
     };
-    let (known, fresh) = ("System.Exception: known to us", "System.FormatException: no such currency");
-    db.insert(letter(known, "1.0", "-3h").status(3).column("recovered_at", "2026-01-01T00:00:00Z")).await;
+    let (known, fresh) = (
+        "System.Exception: known to us",
+        "System.FormatException: no such currency",
+    );
+    db.insert(
+        letter(known, "1.0", "-3h")
+            .status(3)
+            .column("recovered_at", "2026-01-01T00:00:00Z"),
+    )
+    .await;
     db.insert(letter(known, "2.0", "-2h")).await;
     db.insert(letter(fresh, "2.0", "-1h")).await;
     // An instance of the build before may still run, and die last.
@@ -138,7 +212,11 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
         let mut found: Vec<_> = groups(&db, filter)
             .into_iter()
             .map(|group| {
-                (group["error"].as_str().unwrap().to_owned(), group["new"].clone(), group["new_in"].clone())
+                (
+                    group["error"].as_str().unwrap().to_owned(),
+                    group["new"].clone(),
+                    group["new_in"].clone(),
+                )
             })
             .collect();
         found.sort_by(|a, b| a.0.cmp(&b.0));
@@ -150,44 +228,81 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
 
 async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatabase) {
     let letter = |error: &str, generation: &str, at: &str| {
-        DeadLetter::outbox().error(error).generation(generation).at(at)
+        DeadLetter::outbox()
+            .error(error)
+            .generation(generation)
+            .at(at)
     };
-    db.insert(letter("no answer from 10.0.0.1", "1.0", "-3h")).await;
-    db.insert(letter("no answer from 10.0.0.2", "2.0", "-2h")).await;
-    db.insert(letter("System.FormatException: x", "3.0", "-1h")).await;
+    db.insert(letter("no answer from 10.0.0.1", "1.0", "-3h"))
+        .await;
+    db.insert(letter("no answer from 10.0.0.2", "2.0", "-2h"))
+        .await;
+    db.insert(letter("System.FormatException: x", "3.0", "-1h"))
+        .await;
     let found = groups(&db, &["--generation", "2.0"]);
-    assert_eq!((&found[0]["new"], &found[0]["new_in"]), (&json!(false), &json!("1.0")), "{found:?}");
+    assert_eq!(
+        (&found[0]["new"], &found[0]["new_in"]),
+        (&json!(false), &json!("1.0")),
+        "{found:?}"
+    );
     let found = groups(&db, &["--generation", "3.0"]);
-    assert_eq!((&found[0]["new"], &found[0]["new_in"]), (&json!(true), &json!("3.0")), "{found:?}");
+    assert_eq!(
+        (&found[0]["new"], &found[0]["new_in"]),
+        (&json!(true), &json!("3.0")),
+        "{found:?}"
+    );
 }
 
 async fn errors_that_say_nothing_are_a_group_without_a_signature(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().column("error_text", Value::Null)).await;
+    db.insert(DeadLetter::outbox().column("error_text", Value::Null))
+        .await;
     db.insert(DeadLetter::inbox().error("  ")).await;
     db.insert(DeadLetter::inbox().error(&timeout(1))).await;
     let found = groups(&db, &[]);
     assert_eq!(found.len(), 2);
-    assert_eq!((&found[0]["signature"], &found[0]["count"]), (&Value::Null, &json!(2)));
+    assert_eq!(
+        (&found[0]["signature"], &found[0]["count"]),
+        (&Value::Null, &json!(2))
+    );
     let signature = found[1]["signature"].as_str().unwrap().to_owned();
     assert_eq!(groups(&db, &["--signature", &signature]).len(), 1);
 }
 
 async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
     let mut screens = Screens::new();
-    for (error, count) in [("A.OneException: x", 1), ("A.TwoException: x", 3), ("A.ThreeException: x", 2)] {
+    for (error, count) in [
+        ("A.OneException: x", 1),
+        ("A.TwoException: x", 3),
+        ("A.ThreeException: x", 2),
+    ] {
         for _ in 0..count {
             db.insert(DeadLetter::outbox().error(error)).await;
         }
     }
-    let counts: Vec<_> = groups(&db, &[]).iter().map(|group| group["count"].clone()).collect();
+    let counts: Vec<_> = groups(&db, &[])
+        .iter()
+        .map(|group| group["count"].clone())
+        .collect();
     assert_eq!(counts, [json!(3), json!(2), json!(1)]);
     let first = run(&db, &["--limit", "1"]).expect_status(0);
     screens.add_text("stderr", &first.stderr);
     let first = first.json();
-    assert_eq!((&first["data"][0]["count"], first["data"].as_array().unwrap().len()), (&json!(3), 1));
+    assert_eq!(
+        (
+            &first["data"][0]["count"],
+            first["data"].as_array().unwrap().len()
+        ),
+        (&json!(3), 1)
+    );
     assert_eq!(first["summary"], json!({"groups": 3, "total": 6}));
     Whizbang::new(&db)
-        .args(["dlq", "groups", "--destination", "nowhere", "--fail-if-empty"])
+        .args([
+            "dlq",
+            "groups",
+            "--destination",
+            "nowhere",
+            "--fail-if-empty",
+        ])
         .run()
         .expect_status(4);
 }
@@ -196,11 +311,21 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(DeadLetter::outbox().error(&timeout(1))).await;
     if db.era() != Era::B {
-        db.execute(&format!("INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM wh_dead_letters")).await;
+        db.execute(&format!(
+            "INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM wh_dead_letters"
+        ))
+        .await;
     }
     let found = groups(&db, &["--all-schemas"]);
-    let services: Vec<_> = found.iter().map(|group| group["service"].as_str().unwrap()).collect();
-    let expected = if db.era() == Era::B { vec!["public"] } else { vec![BILLING, "orders_svc"] };
+    let services: Vec<_> = found
+        .iter()
+        .map(|group| group["service"].as_str().unwrap())
+        .collect();
+    let expected = if db.era() == Era::B {
+        vec!["public"]
+    } else {
+        vec![BILLING, "orders_svc"]
+    };
     assert_eq!(services, expected);
     assert!(found.iter().all(|group| group["count"] == 1));
 }

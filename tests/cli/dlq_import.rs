@@ -33,12 +33,26 @@ fn export(db: &TestDatabase) -> String {
 }
 
 fn whole(db: &TestDatabase, format: &str) -> String {
-    Whizbang::new(db).args(["dlq", "export", "-o", format]).run().expect_status(0).stdout
+    Whizbang::new(db)
+        .args(["dlq", "export", "-o", format])
+        .run()
+        .expect_status(0)
+        .stdout
 }
 
 fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
     Whizbang::new(db)
-        .args(["dlq", "import", "-", "--reason", "moved here", "--actor", "ana", "-o", "json"])
+        .args([
+            "dlq",
+            "import",
+            "-",
+            "--reason",
+            "moved here",
+            "--actor",
+            "ana",
+            "-o",
+            "json",
+        ])
         .args(args.iter().copied())
         .stdin(lines)
         .run()
@@ -100,9 +114,18 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
-    let recovered =
-        db.insert(DeadLetter::inbox().status(3).column("recovered_at", "2026-01-01T00:00:00Z")).await;
-    vec![odd, recovered, db.insert(DeadLetter::perspective().status(4)).await]
+    let recovered = db
+        .insert(
+            DeadLetter::inbox()
+                .status(3)
+                .column("recovered_at", "2026-01-01T00:00:00Z"),
+        )
+        .await;
+    vec![
+        odd,
+        recovered,
+        db.insert(DeadLetter::perspective().status(4)).await,
+    ]
 }
 
 async fn an_export_round_trips_exactly(db: TestDatabase) {
@@ -124,9 +147,12 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
     let lines = export(&db);
     clear(&db).await;
     import(&db, &lines, &["--yes"]).expect_status(0);
-    let due: i64 = db.scalar("SELECT count(*) FROM fetch_dead_letters_due(now(), 100)").await;
+    let due: i64 = db
+        .scalar("SELECT count(*) FROM fetch_dead_letters_due(now(), 100)")
+        .await;
     assert_eq!(due, 0);
-    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
+    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+        .await;
     let state = |id: Uuid| {
         format!(
             "SELECT recovery_status || '/' || operator_disposition || '/' || coalesce(operator_notes, '')
@@ -134,12 +160,19 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
         )
     };
     let held: String = db.scalar(&state(ids[0])).await;
-    assert!(held.starts_with("2/2/") && held.ends_with("Z ana: import: moved here"), "{held}");
+    assert!(
+        held.starts_with("2/2/") && held.ends_with("Z ana: import: moved here"),
+        "{held}"
+    );
     for (id, settled) in [(ids[1], "3/0/"), (ids[2], "4/0/")] {
         assert_eq!(db.scalar::<String>(&state(id)).await, settled);
     }
     for table in WorkTable::ALL {
-        assert_eq!(db.scalar::<i64>(&format!("SELECT count(*) FROM {}", table.name())).await, 1);
+        assert_eq!(
+            db.scalar::<i64>(&format!("SELECT count(*) FROM {}", table.name()))
+                .await,
+            1
+        );
     }
 }
 
@@ -148,18 +181,28 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
     let lines = export(&db);
     clear(&db).await;
     let first = import(&db, &lines, &["--yes"]).expect_status(0).json();
-    let operation = first["summary"]["operation_id"].as_str().unwrap().to_owned();
-    let record =
-        Whizbang::new(&db).args(["audit", "show", &operation, "-o", "json"]).run().expect_status(0).json();
+    let operation = first["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let record = Whizbang::new(&db)
+        .args(["audit", "show", &operation, "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(record["data"][0]["action"], "import");
     let before = db.checksum_wh_tables().await;
     let again = import(&db, &lines, &["--yes"]).expect_status(6).json();
     let items = again["data"].as_array().unwrap();
-    assert!(items.iter().all(|item| item["code"] == "already-there"), "{items:?}");
+    assert!(
+        items.iter().all(|item| item["code"] == "already-there"),
+        "{items:?}"
+    );
     assert_eq!(again["summary"]["skipped"], 3);
     assert_eq!(db.checksum_wh_tables().await, before);
     // One that operators decided about since is still the same dead letter.
-    db.execute("UPDATE wh_dead_letters SET operator_notes = 'seen', recovery_attempts = 7").await;
+    db.execute("UPDATE wh_dead_letters SET operator_notes = 'seen', recovery_attempts = 7")
+        .await;
     let again = import(&db, &lines, &["--yes"]).expect_status(6).json();
     assert_eq!(again["data"][0]["code"], "already-there");
 }
@@ -168,15 +211,22 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let lines = export(&db);
     let before = db.checksum_wh_tables().await;
-    for (column, value) in
-        [("error_text", json!("another")), ("envelope", json!({"event_data": {"orderId": 1}}))]
-    {
-        let output = import(&db, &with(&lines, column, &value), &["--yes"]).expect_status(6).json();
+    for (column, value) in [
+        ("error_text", json!("another")),
+        ("envelope", json!({"event_data": {"orderId": 1}})),
+    ] {
+        let output = import(&db, &with(&lines, column, &value), &["--yes"])
+            .expect_status(6)
+            .json();
         assert_eq!(output["data"][0]["code"], "differs");
     }
     assert_eq!(db.checksum_wh_tables().await, before);
     let id = json!(Uuid::now_v7());
-    let strange = with(&with(&lines, "dead_letter_id", &id), "source_table", &json!("wh_archive"));
+    let strange = with(
+        &with(&lines, "dead_letter_id", &id),
+        "source_table",
+        &json!("wh_archive"),
+    );
     let output = import(&db, &strange, &["--yes"]).expect_status(6).json();
     assert_eq!(output["data"][0]["code"], "unknown-table");
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -201,7 +251,11 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     ] {
         screens.add(&import(&db, &lines, &["--yes"]).expect_status(status));
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        0
+    );
     let refused = import(&db, &line, &[]).expect_status(5);
     screens.add_text("without --yes", &refused.stderr);
     Whizbang::new(&db)
@@ -222,12 +276,25 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
         ("retried_on_generations", json!(7)),
         ("envelope", json!({"a": "\0"})),
     ] {
-        let bad = with(&with(&line, "dead_letter_id", &json!(Uuid::now_v7())), column, &value);
-        let output = import(&db, &format!("{line}{bad}"), &["--yes", "--chunk", "1"]).expect_status(2);
+        let bad = with(
+            &with(&line, "dead_letter_id", &json!(Uuid::now_v7())),
+            column,
+            &value,
+        );
+        let output =
+            import(&db, &format!("{line}{bad}"), &["--yes", "--chunk", "1"]).expect_status(2);
         assert!(output.stderr.contains("line 2"), "{}", output.stderr);
-        assert!(output.stderr.contains(&format!("column {column}")), "{}", output.stderr);
+        assert!(
+            output.stderr.contains(&format!("column {column}")),
+            "{}",
+            output.stderr
+        );
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        0
+    );
 }
 
 async fn a_dry_run_imports_nothing(db: TestDatabase) {
@@ -236,7 +303,10 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
     clear(&db).await;
     let before = db.checksum_wh_tables().await;
     let output = import(&db, &lines, &["--dry-run"]).expect_status(0).json();
-    assert_eq!((&output["kind"], &output["summary"]["pending"]), (&json!("preview"), &json!(3)));
+    assert_eq!(
+        (&output["kind"], &output["summary"]["pending"]),
+        (&json!("preview"), &json!(3))
+    );
     assert_eq!(db.checksum_wh_tables().await, before);
     import(&db, &lines, &["--yes", "--expect", "2"]).expect_status(6);
     import(&db, &lines, &["--yes", "--max-items", "2"]).expect_status(6);
@@ -251,12 +321,23 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
     let lines = export(&db);
     clear(&db).await;
     // Some of it is there, as after an import that broke off.
-    let begun: String = lines.lines().take(3).map(|line| format!("{line}\n")).collect();
+    let begun: String = lines
+        .lines()
+        .take(3)
+        .map(|line| format!("{line}\n"))
+        .collect();
     import(&db, &begun, &["--yes", "--as-they-were"]).expect_status(0);
-    let output = import(&db, &lines, &["--yes", "--as-they-were", "--chunk", "2"]).expect_status(3).json();
+    let output = import(&db, &lines, &["--yes", "--as-they-were", "--chunk", "2"])
+        .expect_status(3)
+        .json();
     let summary = &output["summary"];
     assert_eq!(
-        [&summary["matched"], &summary["done"], &summary["skipped"], &summary["pending"]],
+        [
+            &summary["matched"],
+            &summary["done"],
+            &summary["skipped"],
+            &summary["pending"]
+        ],
         [&json!(7), &json!(4), &json!(3), &json!(0)]
     );
     assert_eq!(export(&db), lines);
@@ -267,8 +348,13 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
         ))
         .await;
     assert_eq!(chunks, 4);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
-    let preview = import(&db, &lines, &["--dry-run", "--chunk", "2"]).expect_status(0).json();
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+    let preview = import(&db, &lines, &["--dry-run", "--chunk", "2"])
+        .expect_status(0)
+        .json();
     assert_eq!(preview["kind"], "plan");
 }
 
@@ -282,29 +368,48 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     let file = folder.path().join("letters.ndjson");
     std::fs::write(&file, &lines).unwrap();
     let words = ["--as-they-were", "--reason", "r", "--yes", "--chunk", "1"];
-    let running = Whizbang::new(&db).args(["dlq", "import", file.to_str().unwrap()]).args(words).spawn();
-    while db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await < 3 {
+    let running = Whizbang::new(&db)
+        .args(["dlq", "import", file.to_str().unwrap()])
+        .args(words)
+        .spawn();
+    while db
+        .scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+        .await
+        < 3
+    {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     running.signal(Signal::SIGKILL);
     assert_eq!(running.wait().status, -9);
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
     let operation = operation.to_string();
-    let resume = Whizbang::new(&db).args(["operation", "resume", &operation, "--reason", "r", "--yes"]);
+    let resume =
+        Whizbang::new(&db).args(["operation", "resume", &operation, "--reason", "r", "--yes"]);
     let moved = folder.path().join("moved");
     std::fs::rename(&file, &moved).unwrap();
     let refused = resume.run().expect_status(2);
-    assert!(refused.stderr.contains("whizbang dlq import"), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains("whizbang dlq import"),
+        "{}",
+        refused.stderr
+    );
     std::fs::rename(&moved, &file).unwrap();
     let summary = resume.args(["-o", "json"]).run().expect_status(0).json()["summary"].clone();
-    assert_eq!((&summary["matched"], &summary["done"]), (&json!(60), &json!(60)));
+    assert_eq!(
+        (&summary["matched"], &summary["done"]),
+        (&json!(60), &json!(60))
+    );
     assert_eq!(export(&db), lines);
 }
 
 async fn what_the_service_added_since_the_export_stays_empty(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let mut line: Value = serde_json::from_str(&export(&db)).unwrap();
-    line.as_object_mut().unwrap().remove("error_fingerprint_version");
+    line.as_object_mut()
+        .unwrap()
+        .remove("error_fingerprint_version");
     clear(&db).await;
     import(&db, &format!("{line}\n"), &["--yes"]).expect_status(0);
     let empty = "SELECT count(*) FROM wh_dead_letters WHERE error_fingerprint_version IS NULL";
@@ -314,15 +419,22 @@ async fn what_the_service_added_since_the_export_stays_empty(db: TestDatabase) {
 /// Rewrites the CSV with `write`, adding `more` empty columns.
 fn again(csv: &str, write: &mut csv::WriterBuilder, more: usize) -> String {
     let mut writer = write.from_writer(Vec::new());
-    let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(csv.as_bytes());
+    let mut reader = csv::ReaderBuilder::new()
+        .has_headers(false)
+        .from_reader(csv.as_bytes());
     for record in reader.records() {
-        writer.write_record(record.unwrap().iter().chain(vec![""; more])).unwrap();
+        writer
+            .write_record(record.unwrap().iter().chain(vec![""; more]))
+            .unwrap();
     }
     String::from_utf8(writer.into_inner().unwrap()).unwrap()
 }
 
 fn utf16(text: &str) -> Vec<u8> {
-    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+    format!("\u{feff}{text}")
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes)
+        .collect()
 }
 
 #[tokio::test]
@@ -334,27 +446,66 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     let (heading, rows) = csv.split_once("\r\n").unwrap();
     let width = heading.split(',').count();
     let forms: [(&str, Vec<u8>); 9] = [
-        ("ndjson with a byte-order mark", format!("\u{feff}{lines}").into()),
-        ("ndjson in UTF-16 with Windows' line ends", utf16(&lines.replace('\n', "\r\n"))),
-        ("csv with a byte-order mark", format!("\u{feff}{csv}").into()),
+        (
+            "ndjson with a byte-order mark",
+            format!("\u{feff}{lines}").into(),
+        ),
+        (
+            "ndjson in UTF-16 with Windows' line ends",
+            utf16(&lines.replace('\n', "\r\n")),
+        ),
+        (
+            "csv with a byte-order mark",
+            format!("\u{feff}{csv}").into(),
+        ),
         ("csv in UTF-16", utf16(&csv)),
-        ("semicolons", again(&csv, csv::WriterBuilder::new().delimiter(b';'), 0).into()),
-        ("tabs in UTF-16", utf16(&again(&csv, csv::WriterBuilder::new().delimiter(b'\t'), 0))),
+        (
+            "semicolons",
+            again(&csv, csv::WriterBuilder::new().delimiter(b';'), 0).into(),
+        ),
+        (
+            "tabs in UTF-16",
+            utf16(&again(&csv, csv::WriterBuilder::new().delimiter(b'\t'), 0)),
+        ),
         (
             "everything in quotes",
-            again(&csv, csv::WriterBuilder::new().quote_style(csv::QuoteStyle::Always), 0).into(),
+            again(
+                &csv,
+                csv::WriterBuilder::new().quote_style(csv::QuoteStyle::Always),
+                0,
+            )
+            .into(),
         ),
         (
             "a title, capitals and empty rows",
-            format!("Dead letters\r\n\r\n{}\r\n{rows}{}\r\n", heading.to_uppercase(), ",".repeat(width - 1))
-                .into(),
+            format!(
+                "Dead letters\r\n\r\n{}\r\n{rows}{}\r\n",
+                heading.to_uppercase(),
+                ",".repeat(width - 1)
+            )
+            .into(),
         ),
-        ("more columns than names", again(&csv, &mut csv::WriterBuilder::new(), 2).into()),
+        (
+            "more columns than names",
+            again(&csv, &mut csv::WriterBuilder::new(), 2).into(),
+        ),
     ];
     for (form, text) in forms {
         clear(&db).await;
-        let args = ["dlq", "import", "-", "--reason", "r", "--yes", "--as-they-were"];
-        Whizbang::new(&db).args(args).stdin(text).run().expect_status(0);
+        let args = [
+            "dlq",
+            "import",
+            "-",
+            "--reason",
+            "r",
+            "--yes",
+            "--as-they-were",
+        ];
+        Whizbang::new(&db)
+            .args(args)
+            .stdin(text)
+            .run()
+            .expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{form}");
     }
 }
@@ -383,21 +534,42 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
         let output = import(&db, empty, &["--yes"]).expect_status(0);
         screens.add_text("empty input", &output.stderr);
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        0
+    );
 }
 
 async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().message_type("Shop.Paid")).await;
+    db.insert(DeadLetter::outbox().message_type("Shop.Paid"))
+        .await;
     let (lines, file) = (export(&db), tempfile::NamedTempFile::new().unwrap());
     clear(&db).await;
     std::fs::write(&file, &lines).unwrap();
-    let program = Whizbang::new(&db).args(["dlq", "import", file.path().to_str().unwrap(), "--reason", "r"]);
+    let program = Whizbang::new(&db).args([
+        "dlq",
+        "import",
+        file.path().to_str().unwrap(),
+        "--reason",
+        "r",
+    ]);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("1 of 1?");
     // The length stays the same, so the line is still where it was.
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
     terminal.send("y");
     let stopped = terminal.finish().expect_status(1);
-    assert!(stopped.stdout.contains("the file changed while it was being read"), "{}", stopped.stdout);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+    assert!(
+        stopped
+            .stdout
+            .contains("the file changed while it was being read"),
+        "{}",
+        stopped.stdout
+    );
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
+        0
+    );
 }

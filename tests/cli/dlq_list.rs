@@ -32,16 +32,29 @@ on_every_era!(
 on_eras!([era_c C, era_e_plus EPlus] list_and_show_survive_odd_rows);
 
 fn dlq_list(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(["dlq", "list"]).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(["dlq", "list"])
+        .args(args.iter().copied())
+        .run()
 }
 
 fn ids(db: &TestDatabase, args: &[&str]) -> Vec<Uuid> {
     let output = dlq_list(db, &[args, &["-o", "ids"]].concat()).expect_status(0);
-    output.stdout.lines().map(|line| line.parse().unwrap()).collect()
+    output
+        .stdout
+        .lines()
+        .map(|line| line.parse().unwrap())
+        .collect()
 }
 
 async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
-    let old = db.insert(DeadLetter::outbox().status(3).column("recovered_at", "2026-01-01T00:00:00Z")).await;
+    let old = db
+        .insert(
+            DeadLetter::outbox()
+                .status(3)
+                .column("recovered_at", "2026-01-01T00:00:00Z"),
+        )
+        .await;
     let middle = db.insert(DeadLetter::inbox()).await;
     let new = db.insert(DeadLetter::perspective().status(4)).await;
     assert_eq!(ids(&db, &[]), [new, middle, old]);
@@ -49,9 +62,20 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
 
 /// The plain first page uses a different statement.
 async fn both_first_page_statements_agree(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().error("boom\n   at Shop.Pay()").status(2)).await;
-    db.insert(DeadLetter::perspective().stream(Uuid::now_v7()).generation("9.9.9+abc")).await;
-    let data = |args: &[&str]| dlq_list(&db, &[&["-o", "json"], args].concat()).json()["data"].clone();
+    db.insert(
+        DeadLetter::outbox()
+            .error("boom\n   at Shop.Pay()")
+            .status(2),
+    )
+    .await;
+    db.insert(
+        DeadLetter::perspective()
+            .stream(Uuid::now_v7())
+            .generation("9.9.9+abc"),
+    )
+    .await;
+    let data =
+        |args: &[&str]| dlq_list(&db, &[&["-o", "json"], args].concat()).json()["data"].clone();
     assert_eq!(data(&[]).as_array().map(Vec::len), Some(2));
     assert_eq!(data(&[]), data(&["--newer-than", "1000d"]));
 }
@@ -76,7 +100,8 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         .await;
     let other = db.insert(DeadLetter::inbox().at("-10m")).await;
     assert_eq!(ids(&db, &[]), [other, wanted]);
-    let signature = dlq_list(&db, &["--status", "held", "-o", "json"]).json()["data"][0]["signature"].clone();
+    let signature =
+        dlq_list(&db, &["--status", "held", "-o", "json"]).json()["data"][0]["signature"].clone();
     let stream = stream.to_string();
     for filter in [
         &["--table", "outbox"][..],
@@ -96,7 +121,12 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         &["--destination", "billing?in"],
         &["--where", "customer.id=42"],
         &["--where", "tenant=acme", "--where", "customer.name=Ann"],
-        &["--where", "metadata.tenant=acme", "--where", "body.customer.name=Ann"],
+        &[
+            "--where",
+            "metadata.tenant=acme",
+            "--where",
+            "body.customer.name=Ann",
+        ],
     ] {
         assert_eq!(ids(&db, filter), [wanted], "{filter:?}");
     }
@@ -116,17 +146,37 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         .args(["dlq", "list", "--since", "2026-01-01 22:00"])
         .run()
         .expect_status(0);
-    assert!(local.stderr.contains("2026-01-01T22:00:00+05:30"), "{}", local.stderr);
+    assert!(
+        local.stderr.contains("2026-01-01T22:00:00+05:30"),
+        "{}",
+        local.stderr
+    );
     // A percent sign is one character, not any text; all conditions hold together.
     assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
-    assert!(ids(&db, &["--where", "tenant=acme", "--where", "customer.name=Bob"]).is_empty());
+    assert!(
+        ids(
+            &db,
+            &["--where", "tenant=acme", "--where", "customer.name=Bob"]
+        )
+        .is_empty()
+    );
     // A wrong path prefix looks like an empty result, so it gets a hint.
     assert!(ids(&db, &["--where", "body.tenant=acme"]).is_empty());
     let empty = dlq_list(&db, &["--where", "name=Ann"]).expect_status(0);
     screens.add(&empty);
-    dlq_list(&db, &["--status", "held", "--table", "inbox", "--fail-if-empty"]).expect_status(4);
+    dlq_list(
+        &db,
+        &["--status", "held", "--table", "inbox", "--fail-if-empty"],
+    )
+    .expect_status(4);
     let unknown = dlq_list(&db, &["--status", "lost"]).expect_status(2);
-    assert!(unknown.stderr.contains("pending, recovering, held, recovered"), "{}", unknown.stderr);
+    assert!(
+        unknown
+            .stderr
+            .contains("pending, recovering, held, recovered"),
+        "{}",
+        unknown.stderr
+    );
 }
 
 async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
@@ -134,7 +184,9 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     for _ in 0..5 {
         all.insert(0, db.insert(DeadLetter::outbox()).await);
     }
-    let first = dlq_list(&db, &["--limit", "2", "-o", "json"]).expect_status(0).json();
+    let first = dlq_list(&db, &["--limit", "2", "-o", "json"])
+        .expect_status(0)
+        .json();
     let cursor = first["page"]["next"].as_str().unwrap().to_owned();
     // What dies meanwhile does not shift the pages.
     db.insert(DeadLetter::outbox()).await;
@@ -171,16 +223,35 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
         paged.push(page["data"][0]["dead_letter_id"].clone());
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
-    assert_eq!((paged, after), (all.iter().map(|id| json!(id)).collect(), None));
+    assert_eq!(
+        (paged, after),
+        (all.iter().map(|id| json!(id)).collect(), None)
+    );
 
     for (order, other) in [("oldest", "newest"), ("newest", "oldest")] {
-        let args = ["--all-schemas", "--limit", "1", "-o", "json", "--sort", order];
-        let cursor = dlq_list(&db, &args).json()["page"]["next"].as_str().unwrap().to_owned();
-        let refused = dlq_list(&db, &["--all-schemas", "--sort", other, "--after", &cursor]).expect_status(2);
+        let args = [
+            "--all-schemas",
+            "--limit",
+            "1",
+            "-o",
+            "json",
+            "--sort",
+            order,
+        ];
+        let cursor = dlq_list(&db, &args).json()["page"]["next"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        let refused =
+            dlq_list(&db, &["--all-schemas", "--sort", other, "--after", &cursor]).expect_status(2);
         screens.add_text(&format!("a cursor of {order} for {other}"), &refused.stderr);
     }
     let unknown = dlq_list(&db, &["--sort", "size"]).expect_status(2);
-    assert!(unknown.stderr.contains("newest, oldest"), "{}", unknown.stderr);
+    assert!(
+        unknown.stderr.contains("newest, oldest"),
+        "{}",
+        unknown.stderr
+    );
 }
 
 async fn ages_use_the_server_clock(db: TestDatabase) {
@@ -190,10 +261,23 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
         for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
             let run = |args: &[&str]| {
                 let ages = [flag, "1h"];
-                Whizbang::new(&db).now(clock).args(args.iter().copied()).args(ages).run().expect_status(0)
+                Whizbang::new(&db)
+                    .now(clock)
+                    .args(args.iter().copied())
+                    .args(ages)
+                    .run()
+                    .expect_status(0)
             };
-            assert_eq!(run(&["dlq", "list", "-o", "ids"]).stdout.trim(), wanted, "{flag} at {clock}");
-            assert_eq!(run(&["dlq", "due", "-o", "ids"]).stdout.trim(), wanted, "{flag} at {clock}");
+            assert_eq!(
+                run(&["dlq", "list", "-o", "ids"]).stdout.trim(),
+                wanted,
+                "{flag} at {clock}"
+            );
+            assert_eq!(
+                run(&["dlq", "due", "-o", "ids"]).stdout.trim(),
+                wanted,
+                "{flag} at {clock}"
+            );
             let counted = run(&["dlq", "histogram", "-o", "json"]).json();
             assert_eq!(counted["summary"]["total"], 1, "{flag} at {clock}");
         }
@@ -202,31 +286,52 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let deploy = if db.era() >= Era::D { "held-until-campaign" } else { "held-until-deploy" };
-    let began = if db.era() >= Era::E { "in-queue" } else { "interrupted" };
+    let deploy = if db.era() >= Era::D {
+        "held-until-campaign"
+    } else {
+        "held-until-deploy"
+    };
+    let began = if db.era() >= Era::E {
+        "in-queue"
+    } else {
+        "interrupted"
+    };
     let letter = DeadLetter::outbox;
     let now = crate::support::row::time("0s");
     let mut tables = String::new();
     for (row, word) in [
         (letter(), "service"),
-        (letter().column("next_recovery_at", crate::support::row::time("-5m")), "service"),
-        (letter().column("next_recovery_at", crate::support::row::time("3h 30m")), "service"),
+        (
+            letter().column("next_recovery_at", crate::support::row::time("-5m")),
+            "service",
+        ),
+        (
+            letter().column("next_recovery_at", crate::support::row::time("3h 30m")),
+            "service",
+        ),
         (letter().status(2).column("operator_disposition", 2), "held"),
         (letter().status(2), deploy),
         (letter().status(1), began),
         (letter().status(4), "given-up"),
         (letter().column("operator_disposition", 3), "given-up"),
-        (letter().status(3).column("recovered_at", now.clone()), "done"),
+        (
+            letter().status(3).column("recovered_at", now.clone()),
+            "done",
+        ),
         (letter().status(9), "unknown"),
         (letter().column("source_table", "wh_archive"), "unknown"),
     ] {
         let id = db.insert(row).await;
-        let json = dlq_list(&db, &["--limit", "1", "-o", "json"]).expect_status(0).json();
+        let json = dlq_list(&db, &["--limit", "1", "-o", "json"])
+            .expect_status(0)
+            .json();
         assert_eq!(
             (&json["data"][0]["dead_letter_id"], &json["data"][0]["next"]),
             (&json!(id), &json!(word))
         );
-        let table = dlq_list(&db, &["--limit", "1", "--columns", "next"]).expect_status(0).stdout;
+        let table = dlq_list(&db, &["--limit", "1", "--columns", "next"])
+            .expect_status(0)
+            .stdout;
         screens.add_text(word, table.lines().nth(1).unwrap());
         tables.push_str(&table);
     }
@@ -234,13 +339,24 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
 }
 
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
-    let evil = format!("\u{1b}]0;owned\u{7}\u{202e}evil\nSystem.Exception: {}", "x".repeat(500_000));
+    let evil = format!(
+        "\u{1b}]0;owned\u{7}\u{202e}evil\nSystem.Exception: {}",
+        "x".repeat(500_000)
+    );
     let forty = "1234567890123456789012345678901234567890";
     let (id, huge) = (Uuid::now_v7(), Uuid::now_v7());
     let odd = [
-        DeadLetter::outbox().at("294276-12-31T23:59:59.999999Z").column("next_recovery_at", "-infinity"),
-        DeadLetter::inbox().at("-infinity").column("recovered_at", "infinity").status(3),
-        DeadLetter::outbox().status(42).reason(9).column("operator_disposition", 18),
+        DeadLetter::outbox()
+            .at("294276-12-31T23:59:59.999999Z")
+            .column("next_recovery_at", "-infinity"),
+        DeadLetter::inbox()
+            .at("-infinity")
+            .column("recovered_at", "infinity")
+            .status(3),
+        DeadLetter::outbox()
+            .status(42)
+            .reason(9)
+            .column("operator_disposition", 18),
         DeadLetter::perspective().stream(Uuid::nil()).reason(-1),
         DeadLetter::outbox().error(&evil),
         DeadLetter::outbox().id(huge),
@@ -250,7 +366,10 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             .column("message_type", "")
             .body(json!(null)),
         DeadLetter::outbox().column("source_table", "wh_archive"),
-        DeadLetter::outbox().column("source_table", "broker").body(json!("not { json")).id(id),
+        DeadLetter::outbox()
+            .column("source_table", "broker")
+            .body(json!("not { json"))
+            .id(id),
     ];
     let mut letters = Vec::new();
     for row in odd {
@@ -264,7 +383,13 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     // The first one has the latest time, and the second the earliest.
     letters.rotate_right(1);
     assert_eq!(ids(&db, &[]), letters);
-    for format in [&["-o", "json"][..], &["-o", "csv"], &["-o", "ndjson"], &[], &["--wide"]] {
+    for format in [
+        &["-o", "json"][..],
+        &["-o", "csv"],
+        &["-o", "ndjson"],
+        &[],
+        &["--wide"],
+    ] {
         let list = dlq_list(&db, format).expect_status(0);
         assert!(!list.stderr.contains("warning"), "{}", list.stderr);
         assert!(
@@ -272,17 +397,38 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             "a list holds no bodies and the beginning of errors: {format:?}"
         );
         let machine = format.first() == Some(&"-o");
-        assert!(machine || !list.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']), "{format:?}");
+        assert!(
+            machine || !list.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
+            "{format:?}"
+        );
     }
     let all: Vec<String> = letters.iter().map(Uuid::to_string).collect();
-    for args in [&["--payload", "-o", "json"][..], &["--raw"], &["-o", "json"], &[]] {
-        let show = Whizbang::new(&db).args(["dlq", "show"]).args(&all).args(args.iter().copied());
+    for args in [
+        &["--payload", "-o", "json"][..],
+        &["--raw"],
+        &["-o", "json"],
+        &[],
+    ] {
+        let show = Whizbang::new(&db)
+            .args(["dlq", "show"])
+            .args(&all)
+            .args(args.iter().copied());
         let show = show.run().expect_status(0);
-        assert!(all.iter().all(|letter| show.stdout.contains(letter)), "{args:?}");
+        assert!(
+            all.iter().all(|letter| show.stdout.contains(letter)),
+            "{args:?}"
+        );
         let machine = args.contains(&"json");
-        assert!(machine || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']), "{args:?}");
+        assert!(
+            machine || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
+            "{args:?}"
+        );
         let asked = args.first().is_some_and(|flag| *flag != "-o");
-        assert_eq!(show.stdout.len() > 5_000_000, asked, "bodies only on request: {args:?}");
+        assert_eq!(
+            show.stdout.len() > 5_000_000,
+            asked,
+            "bodies only on request: {args:?}"
+        );
     }
     let raw = Whizbang::new(&db)
         .args(["dlq", "show", &id.to_string(), "--raw", "-o", "json"])
@@ -293,12 +439,21 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             "SELECT envelope::text FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
         ))
         .await;
-    assert!(raw.stdout.contains(&format!("\"envelope\":{stored}")), "{}", raw.stdout);
+    assert!(
+        raw.stdout.contains(&format!("\"envelope\":{stored}")),
+        "{}",
+        raw.stdout
+    );
     let redacted = Whizbang::new(&db)
         .args(["dlq", "show", &id.to_string(), "--payload", "-o", "json"])
         .run()
         .expect_status(0);
-    assert_eq!(redacted.stdout.matches(forty).count(), 2, "{}", redacted.stdout);
+    assert_eq!(
+        redacted.stdout.matches(forty).count(),
+        2,
+        "{}",
+        redacted.stdout
+    );
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
@@ -312,11 +467,24 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     .await;
     let list = dlq_list(&db, &["-o", "json"]).expect_status(0);
     let data = list.json()["data"].clone();
-    assert_eq!((&data[0]["dead_letter_id"], &data[1]["dead_letter_id"]), (&json!(odd), &json!(good)));
-    assert_eq!(data[0]["attempts"], Value::Null, "nothing is claimed of a row that could not be read");
+    assert_eq!(
+        (&data[0]["dead_letter_id"], &data[1]["dead_letter_id"]),
+        (&json!(odd), &json!(good))
+    );
+    assert_eq!(
+        data[0]["attempts"],
+        Value::Null,
+        "nothing is claimed of a row that could not be read"
+    );
     assert!(list.stderr.contains(&odd.to_string()), "{}", list.stderr);
     screens.add_text("dlq list", &list.stderr);
-    assert!(data[0]["error"].as_str().unwrap().contains("failure_reason"), "{data}");
+    assert!(
+        data[0]["error"]
+            .as_str()
+            .unwrap()
+            .contains("failure_reason"),
+        "{data}"
+    );
     for args in [["dlq", "show"], ["dlq", "due"]] {
         let mut show = Whizbang::new(&db).args(args);
         if args[1] == "show" {
@@ -329,20 +497,32 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
 }
 
 async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
-    db.insert(DeadLetter::outbox().error("\r\n  boom \u{1b}[31m\r\n   at Shop.Orders.Run()")).await;
-    let table = dlq_list(&db, &["--columns", "error"]).expect_status(0).stdout;
+    db.insert(DeadLetter::outbox().error("\r\n  boom \u{1b}[31m\r\n   at Shop.Orders.Run()"))
+        .await;
+    let table = dlq_list(&db, &["--columns", "error"])
+        .expect_status(0)
+        .stdout;
     assert_eq!(table, "ERROR\nboom \\u{1b}[31m\n");
 }
 
 #[tokio::test]
 async fn no_format_lets_an_error_control_the_terminal() {
     let db = TestDatabase::new(Era::C).await;
-    db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!")).await;
+    db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!"))
+        .await;
     for format in ["table", "json", "ndjson", "csv"] {
         let list = Whizbang::new(&db).args(["dlq", "list", "--columns", "error", "-o", format]);
-        let screen = list.spawn_on_terminal().finish().expect_status(0).stdout.replace("\r\n", "\n");
+        let screen = list
+            .spawn_on_terminal()
+            .finish()
+            .expect_status(0)
+            .stdout
+            .replace("\r\n", "\n");
         assert!(screen.contains("boom \\u"), "{format}: {screen}");
-        assert!(!screen.contains(['\u{9b}', '\u{1b}', '\u{202e}', '\r']), "{format}: {screen:?}");
+        assert!(
+            !screen.contains(['\u{9b}', '\u{1b}', '\u{202e}', '\r']),
+            "{format}: {screen:?}"
+        );
         if format == "ndjson" {
             let row: Value = serde_json::from_str(&screen).unwrap();
             assert_eq!(row["error"], "boom \u{9b}2J\u{1b}[31m\u{202e}\r!");
@@ -353,7 +533,11 @@ async fn no_format_lets_an_error_control_the_terminal() {
 async fn the_list_takes_eight_round_trips_at_most(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let proxy = Proxy::new(&db);
-    Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url()).args(["dlq", "list"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .env("WHIZBANG_DATABASE_URL", proxy.url())
+        .args(["dlq", "list"])
+        .run()
+        .expect_status(0);
     let trips = proxy.round_trips();
     assert!((1..=8).contains(&trips), "{trips} round trips");
 }
@@ -373,16 +557,24 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
             ))
             .await;
         }
-        let service = if shared || billing { home } else { "orders_svc" };
+        let service = if shared || billing {
+            home
+        } else {
+            "orders_svc"
+        };
         expected.insert(0, (json!(id), json!(service)));
     }
     let pairs = |output: Output| -> Vec<(Value, Value)> {
         let json = output.json();
         let rows = json["data"].as_array().unwrap().iter();
-        rows.map(|row| (row["dead_letter_id"].clone(), row["service"].clone())).collect()
+        rows.map(|row| (row["dead_letter_id"].clone(), row["service"].clone()))
+            .collect()
     };
     dlq_list(&db, &[]).expect_status(2);
-    for scope in [&["--all-schemas"][..], &["--schema", "orders_svc", "--schema", BILLING]] {
+    for scope in [
+        &["--all-schemas"][..],
+        &["--schema", "orders_svc", "--schema", BILLING],
+    ] {
         let all = dlq_list(&db, &[scope, &["-o", "json"]].concat()).expect_status(0);
         assert_eq!(pairs(all), expected, "{scope:?}");
         let (mut paged, mut after) = (Vec::new(), None::<String>);
@@ -400,7 +592,12 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
         }
         assert_eq!(paged, expected, "{scope:?}");
     }
-    let one = dlq_list(&db, &["--schema", "orders_svc", "-o", "json"]).expect_status(0).json();
-    assert_eq!(one["data"].as_array().unwrap().len(), if shared { 6 } else { 3 });
+    let one = dlq_list(&db, &["--schema", "orders_svc", "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        one["data"].as_array().unwrap().len(),
+        if shared { 6 } else { 3 }
+    );
     assert!(one["data"][0].get("service").is_none());
 }

@@ -19,7 +19,10 @@ async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
     let mut ids = Vec::new();
     for age in 1..=count {
         let id = Uuid::from_u128(0xf000_0000_0000_4000_8000_0000_0000_0000 + age);
-        ids.push(db.insert(DeadLetter::outbox().id(id).at(&format!("-{age}d"))).await);
+        ids.push(
+            db.insert(DeadLetter::outbox().id(id).at(&format!("-{age}d")))
+                .await,
+        );
     }
     ids
 }
@@ -29,10 +32,18 @@ fn pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value
     let mut ids = Vec::new();
     loop {
         let after = cursor.iter().flat_map(|cursor| ["--after", cursor]);
-        let list =
-            Whizbang::new(db).args(["dlq", "list", "--limit", "2", "-o", "json"]).args(flags).args(after);
+        let list = Whizbang::new(db)
+            .args(["dlq", "list", "--limit", "2", "-o", "json"])
+            .args(flags)
+            .args(after);
         let page = list.run().expect_status(0).json();
-        ids.extend(page["data"].as_array().unwrap().iter().map(|row| row["dead_letter_id"].clone()));
+        ids.extend(
+            page["data"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|row| row["dead_letter_id"].clone()),
+        );
 
         cursor = page["page"]["next"].as_str().map(str::to_owned);
         if cursor.is_none() {
@@ -46,14 +57,27 @@ async fn a_new_match_beyond_the_first_page_is_reported() {
     let db = TestDatabase::new(Era::C).await;
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
     db.insert(DeadLetter::outbox().status(2)).await;
-    let watch =
-        Whizbang::new(&db).args(["dlq", "list", "--status", "held", "--limit", "1", "--fail-if-new", "seen"]);
+    let watch = Whizbang::new(&db).args([
+        "dlq",
+        "list",
+        "--status",
+        "held",
+        "--limit",
+        "1",
+        "--fail-if-new",
+        "seen",
+    ]);
     watch.run().expect_status(12);
 
-    db.execute("UPDATE wh_dead_letters SET recovery_status = 2").await;
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 2")
+        .await;
 
     let output = watch.run().expect_status(12);
-    assert!(output.stderr.contains(&old.to_string()), "{}", output.stderr);
+    assert!(
+        output.stderr.contains(&old.to_string()),
+        "{}",
+        output.stderr
+    );
     watch.run().expect_status(0);
 }
 
@@ -80,26 +104,50 @@ async fn a_released_cursor_continues_the_list_that_it_came_from() {
     let newest_first = pages(&db, &[], Some(format!("{}~orders_svc", old[3])));
     assert_eq!(newest_first, json!([old[2], old[1], old[0], new]));
 
-    let oldest_first = pages(&db, &["--sort", "oldest"], Some(format!("oldest~{}~orders_svc", old[0])));
+    let oldest_first = pages(
+        &db,
+        &["--sort", "oldest"],
+        Some(format!("oldest~{}~orders_svc", old[0])),
+    );
     assert_eq!(oldest_first, json!(old[1..]));
 }
 
 async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::outbox().id(Uuid::max()).source(message).at("-1d").status(4)).await;
+    db.insert(
+        DeadLetter::outbox()
+            .id(Uuid::max())
+            .source(message)
+            .at("-1d")
+            .status(4),
+    )
+    .await;
     let newest = db.insert(DeadLetter::outbox().source(message)).await;
 
-    let shown = Whizbang::new(&db).args(["dlq", "show", &message.to_string(), "-o", "json"]).run();
-    assert_eq!(shown.expect_status(0).json()["data"][0]["dead_letter_id"], json!(newest));
+    let shown = Whizbang::new(&db)
+        .args(["dlq", "show", &message.to_string(), "-o", "json"])
+        .run();
+    assert_eq!(
+        shown.expect_status(0).json()["data"][0]["dead_letter_id"],
+        json!(newest)
+    );
 }
 
 #[tokio::test]
 async fn a_cut_list_of_ids_warns_even_when_quiet() {
     let db = TestDatabase::new(Era::C).await;
     old_letters(&db, 3).await;
-    let list = |limit| Whizbang::new(&db).args(["dlq", "list", "-q", "-o", "ids", "--limit", limit]).run();
+    let list = |limit| {
+        Whizbang::new(&db)
+            .args(["dlq", "list", "-q", "-o", "ids", "--limit", limit])
+            .run()
+    };
 
     let cut = list("2").expect_status(0);
-    assert!(cut.stderr.starts_with("warning:") && cut.stderr.contains("--limit"), "{}", cut.stderr);
+    assert!(
+        cut.stderr.starts_with("warning:") && cut.stderr.contains("--limit"),
+        "{}",
+        cut.stderr
+    );
     assert_eq!(list("3").expect_status(0).stderr, "");
 }

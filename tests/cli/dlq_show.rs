@@ -43,8 +43,14 @@ fn data(output: &Output) -> Vec<Value> {
 async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = time("-1h");
-    let first =
-        db.insert(DeadLetter::outbox().source(message).status(3).column("recovered_at", recovered)).await;
+    let first = db
+        .insert(
+            DeadLetter::outbox()
+                .source(message)
+                .status(3)
+                .column("recovered_at", recovered),
+        )
+        .await;
     let second = db
         .insert(
             DeadLetter::outbox()
@@ -60,25 +66,45 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         let show = run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).expect_status(0);
         assert_eq!(show.json()["kind"], "dead-letter");
         let rows = data(&show);
-        let ids: Vec<_> = rows.iter().map(|row| row["dead_letter_id"].clone()).collect();
+        let ids: Vec<_> = rows
+            .iter()
+            .map(|row| row["dead_letter_id"].clone())
+            .collect();
         assert_eq!(ids, [json!(second), json!(first)], "by {id}");
         assert_eq!(rows[0]["operator_notes"], "broker outage\nsee INC-7");
-        assert_eq!((&rows[0]["operator_actor"], &rows[0]["next"]), (&json!("ann@desk"), &json!("held")));
+        assert_eq!(
+            (&rows[0]["operator_actor"], &rows[0]["next"]),
+            (&json!("ann@desk"), &json!("held"))
+        );
         // From era E on the service holds what a newer one supersedes.
-        assert_eq!(rows[1]["next"], if db.era() >= Era::E { "held" } else { "done" });
+        assert_eq!(
+            rows[1]["next"],
+            if db.era() >= Era::E { "held" } else { "done" }
+        );
         assert_eq!(rows[0]["envelope"], Value::Null);
     }
-    let table = run(&db, &["dlq", "show", &message.to_string()]).expect_status(0).stdout;
+    let table = run(&db, &["dlq", "show", &message.to_string()])
+        .expect_status(0)
+        .stdout;
     assert!(
-        table.contains("\nError:\n  System.TimeoutException: the broker did not answer\n     at Shop"),
+        table.contains(
+            "\nError:\n  System.TimeoutException: the broker did not answer\n     at Shop"
+        ),
         "{table}"
     );
-    assert!(table.contains("\nNotes:\n  broker outage\n  see INC-7\n"), "{table}");
+    assert!(
+        table.contains("\nNotes:\n  broker outage\n  see INC-7\n"),
+        "{table}"
+    );
 }
 
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let letter = |reason| DeadLetter::outbox().reason(reason).column("recovery_attempts", 1);
+    let letter = |reason| {
+        DeadLetter::outbox()
+            .reason(reason)
+            .column("recovery_attempts", 1)
+    };
     let mut outlooks = Vec::new();
     for (case, row) in [
         ("tries are left", letter(2)),
@@ -95,12 +121,23 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
         screens.add_text(case, &outlook);
         outlooks.push(outlook);
     }
-    assert!(outlooks[0].contains("1h"), "the wait between tries: {}", outlooks[0]);
+    assert!(
+        outlooks[0].contains("1h"),
+        "the wait between tries: {}",
+        outlooks[0]
+    );
 }
 
 async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase) {
     let body = json!({"customerEmail": "ann@example.com", "iban": "DE1", "total": 5});
-    let id = db.insert(DeadLetter::broker().column("source_table", "wh_inbox").body(body)).await.to_string();
+    let id = db
+        .insert(
+            DeadLetter::broker()
+                .column("source_table", "wh_inbox")
+                .body(body),
+        )
+        .await
+        .to_string();
     db.execute(
         "UPDATE wh_dead_letters
             SET envelope = jsonb_set(envelope, '{event_data,total}', '1.500000000000000000000000000000000000000')",
@@ -120,33 +157,70 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
         "{}",
         redacted.stdout
     );
-    assert!(redacted.stdout.contains("1.500000000000000000000000000000000000000"));
-    let stored: String = db.scalar("SELECT envelope::text FROM wh_dead_letters").await;
-    assert!(show("--raw").stdout.contains(&format!("\"envelope\":{stored},")), "not to the letter");
-    assert!(!run(&db, &["dlq", "show", &id]).stdout.contains("ann@example.com"));
+    assert!(
+        redacted
+            .stdout
+            .contains("1.500000000000000000000000000000000000000")
+    );
+    let stored: String = db
+        .scalar("SELECT envelope::text FROM wh_dead_letters")
+        .await;
+    assert!(
+        show("--raw")
+            .stdout
+            .contains(&format!("\"envelope\":{stored},")),
+        "not to the letter"
+    );
+    assert!(
+        !run(&db, &["dlq", "show", &id])
+            .stdout
+            .contains("ann@example.com")
+    );
     run(&db, &["dlq", "show", &id, "--payload", "--raw"]).expect_status(2);
 }
 
 async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (known, unknown) = (db.insert(DeadLetter::inbox()).await.to_string(), Uuid::now_v7().to_string());
-    let show = run(&db, &["dlq", "show", &unknown, "x\u{1b}y", &known, "-o", "ids"]).expect_status(3);
+    let (known, unknown) = (
+        db.insert(DeadLetter::inbox()).await.to_string(),
+        Uuid::now_v7().to_string(),
+    );
+    let show = run(
+        &db,
+        &["dlq", "show", &unknown, "x\u{1b}y", &known, "-o", "ids"],
+    )
+    .expect_status(3);
     assert_eq!(show.stdout, format!("{known}\n"));
     screens.add_text("stderr", &show.stderr);
-    assert!(show.stderr.contains(&unknown) && show.stderr.contains("x\\u{1b}y"), "{}", show.stderr);
+    assert!(
+        show.stderr.contains(&unknown) && show.stderr.contains("x\\u{1b}y"),
+        "{}",
+        show.stderr
+    );
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
-    let show =
-        || data(&run(&db, &["dlq", "show", &id, "-o", "json", "--schema", "orders_svc"]).expect_status(0));
+    let show = || {
+        data(
+            &run(
+                &db,
+                &["dlq", "show", &id, "-o", "json", "--schema", "orders_svc"],
+            )
+            .expect_status(0),
+        )
+    };
     assert_eq!(show()[0]["also_in"], Value::Null);
     add_billing_service(&db).await;
     let source = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
     // Era B keeps them in public; a migrated neighbour has its own copy (facts §0).
-    let copy = if db.era() == Era::B { BILLING } else { "public" };
+    let copy = if db.era() == Era::B {
+        BILLING
+    } else {
+        "public"
+    };
     db.execute(&format!(
         "CREATE TABLE IF NOT EXISTS {copy}.wh_dead_letters (LIKE {source} INCLUDING ALL);
          INSERT INTO {copy}.wh_dead_letters SELECT * FROM {source};
@@ -154,7 +228,10 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     ))
     .await;
     let own = show();
-    assert_eq!((own.len(), &own[0]["also_in"]), (1, &json!([format!("{copy} (recovered)")])));
+    assert_eq!(
+        (own.len(), &own[0]["also_in"]),
+        (1, &json!([format!("{copy} (recovered)")]))
+    );
     let (role, url) = db.create_role().await;
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA orders_svc TO {role}; GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
@@ -172,9 +249,18 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let letter = DeadLetter::outbox;
-    let later = db.insert(letter().column("next_recovery_at", time("2h")).reason(2)).await;
+    let later = db
+        .insert(letter().column("next_recovery_at", time("2h")).reason(2))
+        .await;
     let once = db.insert(letter().at("-2h").reason(5)).await;
-    let overdue = db.insert(letter().at("-2h").column("next_recovery_at", time("-1h")).reason(4)).await;
+    let overdue = db
+        .insert(
+            letter()
+                .at("-2h")
+                .column("next_recovery_at", time("-1h"))
+                .reason(4),
+        )
+        .await;
     let began = db.insert(letter().at("-30m").status(1)).await;
     for row in [
         letter().status(2),
@@ -188,7 +274,13 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     let due = run(&db, &["dlq", "due", "-o", "json"]).expect_status(0);
     let rows: Vec<_> = data(&due)
         .iter()
-        .map(|row| (row["dead_letter_id"].clone(), row["what"].clone(), row["attempt"].clone()))
+        .map(|row| {
+            (
+                row["dead_letter_id"].clone(),
+                row["what"].clone(),
+                row["attempt"].clone(),
+            )
+        })
         .collect();
     let mut expected = vec![
         (json!(once), json!("recover"), json!("1 of 1")),
@@ -202,13 +294,18 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     }
     assert_eq!(rows, expected);
     // The same rows as the service's own function fetches, once their time has come.
-    let fetched: i64 =
-        db.scalar("SELECT count(*) FROM fetch_dead_letters_due(now() + interval '1 day', 100)").await;
+    let fetched: i64 = db
+        .scalar("SELECT count(*) FROM fetch_dead_letters_due(now() + interval '1 day', 100)")
+        .await;
     assert_eq!(fetched, 4);
     let table = run(&db, &["dlq", "due"]).expect_status(0);
     screens.add_text("stderr", &table.stderr);
     assert!(table.stderr.contains("10m"), "{}", table.stderr);
-    assert!(table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"), "{}", table.stdout);
+    assert!(
+        table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"),
+        "{}",
+        table.stdout
+    );
 }
 
 async fn due_pages_by_time(db: TestDatabase) {
@@ -231,26 +328,47 @@ async fn due_pages_by_time(db: TestDatabase) {
             break;
         }
     }
-    assert_eq!(seen, expected.iter().map(|(_, id)| json!(id)).collect::<Vec<_>>());
+    assert_eq!(
+        seen,
+        expected.iter().map(|(_, id)| json!(id)).collect::<Vec<_>>()
+    );
 }
 
 async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     let mut screens = Screens::new();
-    let never = db.insert(DeadLetter::inbox().column("next_recovery_at", "infinity")).await;
-    let at_once = db.insert(DeadLetter::inbox().column("dead_lettered_at", "infinity")).await;
-    let listed = run(&db, &["dlq", "due", "-o", "ids"]).expect_status(0).stdout;
+    let never = db
+        .insert(DeadLetter::inbox().column("next_recovery_at", "infinity"))
+        .await;
+    let at_once = db
+        .insert(DeadLetter::inbox().column("dead_lettered_at", "infinity"))
+        .await;
+    let listed = run(&db, &["dlq", "due", "-o", "ids"])
+        .expect_status(0)
+        .stdout;
     assert_eq!(listed, format!("{at_once}\n{never}\n"));
     // An infinite due time means never. An infinite time of a past event is not reworded.
     let columns = ["--columns", "due_at,dead_lettered_at"];
-    let table = run(&db, &[&["dlq", "due"], &columns[..]].concat()).expect_status(0).stdout;
+    let table = run(&db, &[&["dlq", "due"], &columns[..]].concat())
+        .expect_status(0)
+        .stdout;
     screens.add_text("table", table);
 }
 
 async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     let mut screens = Screens::new();
     let error = "System.TimeoutException: timed out";
-    let wanted = DeadLetter::outbox().reason(8).error(error).destination("billing").at("-3h");
-    let wanted = db.insert(wanted.body(json!({"order": 4711})).message_type("Shop.Bill, Shop")).await;
+    let wanted = DeadLetter::outbox()
+        .reason(8)
+        .error(error)
+        .destination("billing")
+        .at("-3h");
+    let wanted = db
+        .insert(
+            wanted
+                .body(json!({"order": 4711}))
+                .message_type("Shop.Bill, Shop"),
+        )
+        .await;
     let other = db.insert(DeadLetter::inbox().status(1).at("-10m")).await;
     let due = |args: &[&str]| -> Vec<String> {
         let output = run(&db, &[&["dlq", "due", "-o", "ids"], args].concat()).expect_status(0);
@@ -271,7 +389,11 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     ] {
         assert_eq!(due(&filter), [wanted.to_string()], "{filter:?}");
     }
-    let began = if db.era() >= Era::E { vec![] } else { vec![other.to_string()] };
+    let began = if db.era() >= Era::E {
+        vec![]
+    } else {
+        vec![other.to_string()]
+    };
     assert_eq!(due(&["--status", "recovering"]), began);
     let never = run(&db, &["dlq", "due", "--status", "held"]).expect_status(2);
     screens.add(&never);
@@ -279,15 +401,24 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
 
 async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let id = db.insert(DeadLetter::outbox().column("source_table", "wh_archive")).await;
+    let id = db
+        .insert(DeadLetter::outbox().column("source_table", "wh_archive"))
+        .await;
     let due = data(&run(&db, &["dlq", "due", "-o", "json"]).expect_status(0));
-    assert_eq!((&due[0]["what"], &due[0]["attempt"]), (&json!("unknown"), &Value::Null));
+    assert_eq!(
+        (&due[0]["what"], &due[0]["attempt"]),
+        (&json!("unknown"), &Value::Null)
+    );
     let outlook = due[0]["outlook"].as_str().unwrap();
     screens.add_text("outlook", outlook);
     // The service itself does not, and before era E it leaves it recovering.
-    let recovered: bool = db.scalar(&format!("SELECT recover_dead_letter('{id}')")).await;
+    let recovered: bool = db
+        .scalar(&format!("SELECT recover_dead_letter('{id}')"))
+        .await;
     let status: i32 = db
-        .scalar(&format!("SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{id}'"))
+        .scalar(&format!(
+            "SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
+        ))
         .await;
     assert_eq!((recovered, status), (false, i32::from(db.era() < Era::E)));
 }
@@ -314,10 +445,20 @@ async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
 async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for _ in 0..3 {
-        db.insert(DeadLetter::outbox().stream(stream).reason(8).at("-2h")).await;
+        db.insert(DeadLetter::outbox().stream(stream).reason(8).at("-2h"))
+            .await;
     }
-    let recovered = DeadLetter::inbox().status(3).column("recovered_at", time("0s")).reason(42);
-    db.insert(recovered.generation("9.9.9").message_type("Other, Other").at("-10m")).await;
+    let recovered = DeadLetter::inbox()
+        .status(3)
+        .column("recovered_at", time("0s"))
+        .reason(42);
+    db.insert(
+        recovered
+            .generation("9.9.9")
+            .message_type("Other, Other")
+            .at("-10m"),
+    )
+    .await;
     let stream = stream.to_string();
     for (by, first, second) in [
         ("reason", "throttled", "reason-42"),
@@ -332,21 +473,62 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
             (&rows[0]["group"], &rows[0]["count"], &rows[0]["share"]),
             (&json!(first), &json!(3), &json!(0.75))
         );
-        assert!(second.is_empty() || rows[1]["group"] == second, "{by}: {rows:?}");
-        assert_eq!(histogram.json()["summary"], json!({"by": by, "groups": 2, "total": 4}));
+        assert!(
+            second.is_empty() || rows[1]["group"] == second,
+            "{by}: {rows:?}"
+        );
+        assert_eq!(
+            histogram.json()["summary"],
+            json!({"by": by, "groups": 2, "total": 4})
+        );
         assert!(rows[0].get("bar").is_none());
     }
-    let most =
-        run(&db, &["dlq", "histogram", "--by", "stream", "--limit", "1", "-o", "json"]).expect_status(0);
-    assert_eq!((&data(&most)[0]["group"], data(&most).len()), (&json!(stream), 1));
-    assert_eq!(most.json()["summary"], json!({"by": "stream", "groups": 2, "total": 4}));
+    let most = run(
+        &db,
+        &[
+            "dlq",
+            "histogram",
+            "--by",
+            "stream",
+            "--limit",
+            "1",
+            "-o",
+            "json",
+        ],
+    )
+    .expect_status(0);
+    assert_eq!(
+        (&data(&most)[0]["group"], data(&most).len()),
+        (&json!(stream), 1)
+    );
+    assert_eq!(
+        most.json()["summary"],
+        json!({"by": "stream", "groups": 2, "total": 4})
+    );
     let ages = data(&run(&db, &["dlq", "histogram", "--by", "age", "-o", "json"]).expect_status(0));
-    let ages: Vec<_> = ages.iter().map(|row| (row["group"].clone(), row["count"].clone())).collect();
-    assert_eq!(ages, [(json!("5m to 15m"), json!(1)), (json!("1h to 6h"), json!(3))]);
+    let ages: Vec<_> = ages
+        .iter()
+        .map(|row| (row["group"].clone(), row["count"].clone()))
+        .collect();
+    assert_eq!(
+        ages,
+        [
+            (json!("5m to 15m"), json!(1)),
+            (json!("1h to 6h"), json!(3))
+        ]
+    );
     // The flags are those of the list.
-    let filtered = run(&db, &["dlq", "histogram", "--status", "recovered", "-o", "json"]).expect_status(0);
+    let filtered = run(
+        &db,
+        &["dlq", "histogram", "--status", "recovered", "-o", "json"],
+    )
+    .expect_status(0);
     assert_eq!(filtered.json()["summary"]["total"], 1);
-    run(&db, &["dlq", "histogram", "--status", "held", "--fail-if-empty"]).expect_status(4);
+    run(
+        &db,
+        &["dlq", "histogram", "--status", "held", "--fail-if-empty"],
+    )
+    .expect_status(4);
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
     assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
     // Era B: one table for all services is counted once.
@@ -357,9 +539,13 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
 
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    for words in
-        [["dlq", "list"], ["dlq", "due"], ["dlq", "histogram"], ["poison", "list"], ["poison", "histogram"]]
-    {
+    for words in [
+        ["dlq", "list"],
+        ["dlq", "due"],
+        ["dlq", "histogram"],
+        ["poison", "list"],
+        ["poison", "histogram"],
+    ] {
         for filter in [&["--where", "t=nobody"][..], &[]] {
             screens.add(&run(&db, &[&words, filter].concat()).expect_status(0));
         }
@@ -368,21 +554,41 @@ async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) 
 
 async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) {
     for order in [4711, 4712] {
-        let error = format!("System.InvalidOperationException: no invoice {order}\n   at Shop.Billing.Run()");
+        let error = format!(
+            "System.InvalidOperationException: no invoice {order}\n   at Shop.Billing.Run()"
+        );
         db.insert(DeadLetter::inbox().error(&error)).await;
     }
-    db.insert(DeadLetter::inbox().column("error_text", Value::Null)).await;
-    let rows = data(&run(&db, &["dlq", "histogram", "--by", "signature", "-o", "json"]).expect_status(0));
+    db.insert(DeadLetter::inbox().column("error_text", Value::Null))
+        .await;
+    let rows = data(
+        &run(
+            &db,
+            &["dlq", "histogram", "--by", "signature", "-o", "json"],
+        )
+        .expect_status(0),
+    );
     assert_eq!(
         (&rows[0]["count"], &rows[1]["count"], &rows[1]["group"]),
         (&json!(2), &json!(1), &Value::Null)
     );
     let signature = rows[0]["group"].as_str().unwrap();
     assert!(
-        rows[0]["example"].as_str().unwrap().starts_with("System.InvalidOperationException: no invoice <")
+        rows[0]["example"]
+            .as_str()
+            .unwrap()
+            .starts_with("System.InvalidOperationException: no invoice <")
     );
-    let list = run(&db, &["dlq", "list", "--signature", signature, "-o", "json"]).expect_status(0);
+    let list = run(
+        &db,
+        &["dlq", "list", "--signature", signature, "-o", "json"],
+    )
+    .expect_status(0);
     assert_eq!(data(&list).len(), 2);
-    let by_reason = run(&db, &["dlq", "histogram", "--signature", signature, "-o", "json"]).expect_status(0);
+    let by_reason = run(
+        &db,
+        &["dlq", "histogram", "--signature", signature, "-o", "json"],
+    )
+    .expect_status(0);
     assert_eq!(by_reason.json()["summary"]["total"], 2);
 }

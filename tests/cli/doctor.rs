@@ -22,24 +22,36 @@ on_every_era!(
 on_every_era!(always: missing_indexes_come_with_a_statement_that_works);
 
 fn doctor(db: &TestDatabase, url: &str) -> Vec<Value> {
-    let program = Whizbang::new(db).env("WHIZBANG_DATABASE_URL", url).args(["doctor", "-o", "json"]);
+    let program = Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", url)
+        .args(["doctor", "-o", "json"]);
     let report = program.run().expect_status(0).json();
     report["data"].as_array().unwrap().clone()
 }
 
 fn finding(findings: &[Value], check: &str) -> Value {
     let found = findings.iter().find(|finding| finding["check"] == check);
-    found.unwrap_or_else(|| panic!("no {check} in {findings:#?}")).clone()
+    found
+        .unwrap_or_else(|| panic!("no {check} in {findings:#?}"))
+        .clone()
 }
 
 fn status(findings: &[Value], check: &str) -> String {
-    finding(findings, check)["status"].as_str().unwrap().to_owned()
+    finding(findings, check)["status"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let findings = doctor(&db, &db.url());
-    assert!(findings.iter().all(|finding| finding["status"] != "problem"), "{findings:#?}");
+    assert!(
+        findings
+            .iter()
+            .all(|finding| finding["status"] != "problem"),
+        "{findings:#?}"
+    );
     for check in [
         "server",
         "tls",
@@ -54,7 +66,10 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     ] {
         assert_eq!(status(&findings, check), "ok", "{check}: {findings:#?}");
     }
-    let era = finding(&findings, "era")["finding"].as_str().unwrap().to_owned();
+    let era = finding(&findings, "era")["finding"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let name = db.era().letter().to_uppercase().replace("_PLUS", "+");
     assert!(era.starts_with(&format!("era {name}:")), "{era}");
 }
@@ -64,19 +79,41 @@ async fn what_waits_for_the_stamper_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(status(&doctor(&db, &db.url()), "outbox-sequence"), "ok");
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
-    db.insert(Row::stored_event(stream, 1).id(event).column("commit_sequence", Value::Null)).await;
-    db.insert(Row::outbox().id(event).stream(stream).at("-5m").column("sequence_hold_until", time("1h")))
-        .await;
+    db.insert(
+        Row::stored_event(stream, 1)
+            .id(event)
+            .column("commit_sequence", Value::Null),
+    )
+    .await;
+    db.insert(
+        Row::outbox()
+            .id(event)
+            .stream(stream)
+            .at("-5m")
+            .column("sequence_hold_until", time("1h")),
+    )
+    .await;
     let findings = doctor(&db, &db.url());
     let found = finding(&findings, "outbox-sequence");
-    assert!(found["status"] == "warning" && found["finding"].as_str().unwrap().contains(&event.to_string()));
+    assert!(
+        found["status"] == "warning"
+            && found["finding"]
+                .as_str()
+                .unwrap()
+                .contains(&event.to_string())
+    );
 }
 
 async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let found = finding(&doctor(&db, &db.url()), "operator-schema");
     assert_eq!(found["status"], "warning");
-    assert!(found["remedies"].to_string().contains("whizbang migrate run"), "{found}");
+    assert!(
+        found["remedies"]
+            .to_string()
+            .contains("whizbang migrate run"),
+        "{found}"
+    );
 }
 
 async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestDatabase) {
@@ -108,7 +145,11 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "server"), "ok");
     assert_eq!(status(&findings, "operator-schema"), "problem");
-    assert!(finding(&findings, "era")["remedies"].to_string().contains("whizbang migrate grants"));
+    assert!(
+        finding(&findings, "era")["remedies"]
+            .to_string()
+            .contains("whizbang migrate grants")
+    );
     // The service without its instances and our schema.
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
@@ -119,8 +160,9 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "instances"), "problem");
     assert_eq!(status(&findings, "functions"), "ok");
-    let missing =
-        findings.iter().find(|finding| finding["check"] == "privileges" && finding["status"] == "warning");
+    let missing = findings
+        .iter()
+        .find(|finding| finding["check"] == "privileges" && finding["status"] == "warning");
     let remedies = missing.unwrap()["remedies"].as_array().unwrap();
     let grant = format!("GRANT SELECT ON TABLE {SCHEMA}.wh_service_instances TO \"{role}\";");
     assert!(remedies.contains(&Value::from(grant)), "{findings:#?}");
@@ -128,14 +170,20 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
 
 async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
     let missing = |findings: Vec<Value>| -> Vec<String> {
-        let missing =
-            findings.into_iter().filter(|finding| finding["check"] == "indexes" && finding["status"] != "ok");
-        missing.map(|finding| finding["remedies"][0].as_str().unwrap().to_owned()).collect()
+        let missing = findings
+            .into_iter()
+            .filter(|finding| finding["check"] == "indexes" && finding["status"] != "ok");
+        missing
+            .map(|finding| finding["remedies"][0].as_str().unwrap().to_owned())
+            .collect()
     };
     let statements = missing(doctor(&db, &db.url()));
-    let followers = format!("CREATE INDEX CONCURRENTLY ON {SCHEMA}.wh_outbox (stream_id, created_at)");
+    let followers =
+        format!("CREATE INDEX CONCURRENTLY ON {SCHEMA}.wh_outbox (stream_id, created_at)");
     assert_eq!(
-        statements.iter().any(|statement| statement.starts_with(&followers)),
+        statements
+            .iter()
+            .any(|statement| statement.starts_with(&followers)),
         db.era() < Era::D,
         "{statements:?}"
     );
@@ -149,7 +197,10 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
 async fn dead_letters_in_public_and_in_the_service_are_counted() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    db.execute(&format!("CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)")).await;
+    db.execute(&format!(
+        "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
+    ))
+    .await;
     let id = db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "twin-dead-letters"), "ok");
@@ -180,10 +231,27 @@ async fn inbox_rows_without_state_row_are_a_problem() {
     let found = finding(&doctor(&db, &db.url()), "inbox-state");
     screens.add_text("six rows", &found["finding"]);
     // No list leads to such a row, so the command that mends it is printed whole.
-    let command = found["remedies"].as_array().unwrap().last().unwrap().as_str().unwrap().to_owned();
-    let words = command.strip_prefix("whizbang ").unwrap().replace("'..'", "test");
-    Whizbang::new(&db).args(words.split(' ')).args(["--yes"]).run().expect_status(0);
-    screens.add_text("after the remedy", &finding(&doctor(&db, &db.url()), "inbox-state")["finding"]);
+    let command = found["remedies"]
+        .as_array()
+        .unwrap()
+        .last()
+        .unwrap()
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let words = command
+        .strip_prefix("whizbang ")
+        .unwrap()
+        .replace("'..'", "test");
+    Whizbang::new(&db)
+        .args(words.split(' '))
+        .args(["--yes"])
+        .run()
+        .expect_status(0);
+    screens.add_text(
+        "after the remedy",
+        &finding(&doctor(&db, &db.url()), "inbox-state")["finding"],
+    );
 }
 
 #[tokio::test]
@@ -191,19 +259,33 @@ async fn inbox_rows_without_state_row_are_a_problem() {
 async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     let db = TestDatabase::new(Era::C).await;
     let pooler = Pooler::new(&db);
-    let findings = doctor(&db, &pooler.url().replace("sslmode=disable", "sslmode=prefer"));
+    let findings = doctor(
+        &db,
+        &pooler.url().replace("sslmode=disable", "sslmode=prefer"),
+    );
     assert_eq!(status(&findings, "pooler"), "note");
-    assert_eq!(status(&findings, "tls"), "warning", "that of the pooler to the server is not ours");
+    assert_eq!(
+        status(&findings, "tls"),
+        "warning",
+        "that of the pooler to the server is not ours"
+    );
     assert_eq!(status(&findings, "role"), "ok");
     assert_eq!(status(&doctor(&db, &db.url()), "role"), "warning");
-    let plain = format!("{}?sslmode=disable", db.tcp_url().split('?').next().unwrap());
+    let plain = format!(
+        "{}?sslmode=disable",
+        db.tcp_url().split('?').next().unwrap()
+    );
     assert_eq!(status(&doctor(&db, &plain), "tls"), "warning");
 }
 
 #[tokio::test]
 async fn a_read_only_server_is_noted() {
     let db = TestDatabase::new(Era::C).await;
-    db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
+    db.execute(&format!(
+        "ALTER DATABASE {} SET default_transaction_read_only = on",
+        db.name()
+    ))
+    .await;
     assert_eq!(status(&doctor(&db, &db.url()), "access"), "note");
 }
 
@@ -216,7 +298,9 @@ async fn every_service_of_the_database_is_checked() {
     assert_eq!(status(&findings, "services"), "note");
     for service in [SCHEMA, "billing_svc"] {
         assert!(
-            findings.iter().any(|finding| finding["check"] == "era" && finding["service"] == service),
+            findings
+                .iter()
+                .any(|finding| finding["check"] == "era" && finding["service"] == service),
             "{findings:#?}"
         );
     }
@@ -227,27 +311,51 @@ async fn a_database_without_a_service_names_the_stand_alone_schema() {
     let db = TestDatabase::empty().await;
     let found = finding(&doctor(&db, &db.url()), "services");
     assert_eq!(found["status"], "problem");
-    assert!(found["remedies"].to_string().contains("--stand-alone"), "{found}");
+    assert!(
+        found["remedies"].to_string().contains("--stand-alone"),
+        "{found}"
+    );
 }
 
 #[tokio::test]
 async fn without_a_server_it_exits_8() {
     let id = Uuid::now_v7().simple();
     let url = format!("postgresql://postgres@127.0.0.1:1/{id}");
-    Whizbang::without_database().args(["doctor", "--database-url", &url]).run().expect_status(8);
+    Whizbang::without_database()
+        .args(["doctor", "--database-url", &url])
+        .run()
+        .expect_status(8);
 }
 
 #[tokio::test]
 async fn a_table_shows_each_remedy_below_its_finding() {
     let db = TestDatabase::empty().await;
-    let output = Whizbang::new(&db).args(["doctor"]).run().expect_status(0).stdout;
-    let at = output.lines().position(|line| line.starts_with("problem  services")).unwrap();
-    assert!(output.lines().nth(at + 1).unwrap().trim_start().starts_with("> "), "{output}");
+    let output = Whizbang::new(&db)
+        .args(["doctor"])
+        .run()
+        .expect_status(0)
+        .stdout;
+    let at = output
+        .lines()
+        .position(|line| line.starts_with("problem  services"))
+        .unwrap();
+    assert!(
+        output
+            .lines()
+            .nth(at + 1)
+            .unwrap()
+            .trim_start()
+            .starts_with("> "),
+        "{output}"
+    );
 }
 
 #[tokio::test]
 async fn verbs_that_the_schema_lacks_are_not_called_allowed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
-    screens.add_text("finding", &finding(&doctor(&db, &db.url()), "privileges")["finding"]);
+    screens.add_text(
+        "finding",
+        &finding(&doctor(&db, &db.url()), "privileges")["finding"],
+    );
 }

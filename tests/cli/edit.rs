@@ -30,47 +30,81 @@ crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 fn edit(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
-    let fixed = ["dlq", "edit", "--schema", "orders_svc", "--reason", "a wrong sku", "-o", "json"];
-    Whizbang::new(db).args(fixed).args([id.to_string()]).args(flags.iter().copied())
+    let fixed = [
+        "dlq",
+        "edit",
+        "--schema",
+        "orders_svc",
+        "--reason",
+        "a wrong sku",
+        "-o",
+        "json",
+    ];
+    Whizbang::new(db)
+        .args(fixed)
+        .args([id.to_string()])
+        .args(flags.iter().copied())
 }
 
 /// Edits with a body from standard input.
 fn send(db: &TestDatabase, id: Uuid, body: &str, flags: &[&str]) -> Output {
-    edit(db, id, &[&["--body", "-", "--yes"], flags].concat()).stdin(body).run()
+    edit(db, id, &[&["--body", "-", "--yes"], flags].concat())
+        .stdin(body)
+        .run()
 }
 
 #[track_caller]
 fn new_message(output: &Output) -> Uuid {
     let item = &output.json()["data"][0];
     assert_eq!(item["result"], "done", "{item}");
-    item["after"]["message_id"].as_str().unwrap().parse().unwrap()
+    item["after"]["message_id"]
+        .as_str()
+        .unwrap()
+        .parse()
+        .unwrap()
 }
 
 async fn row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
-    let split: bool = db.scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL").await;
+    let split: bool = db
+        .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
+        .await;
     let state = if split && table == "wh_inbox" {
-        format!(" || (SELECT to_jsonb(s) FROM wh_inbox_state AS s WHERE s.message_id = '{message}')")
+        format!(
+            " || (SELECT to_jsonb(s) FROM wh_inbox_state AS s WHERE s.message_id = '{message}')"
+        )
     } else {
         String::new()
     };
-    db.scalar(&format!("SELECT to_jsonb(r){state} FROM {table} AS r WHERE r.message_id = '{message}'")).await
+    db.scalar(&format!(
+        "SELECT to_jsonb(r){state} FROM {table} AS r WHERE r.message_id = '{message}'"
+    ))
+    .await
 }
 
 async fn letter(db: &TestDatabase, id: Uuid) -> Value {
-    db.scalar(&format!("SELECT to_jsonb(d) FROM wh_dead_letters AS d WHERE d.dead_letter_id = '{id}'")).await
+    db.scalar(&format!(
+        "SELECT to_jsonb(d) FROM wh_dead_letters AS d WHERE d.dead_letter_id = '{id}'"
+    ))
+    .await
 }
 
 fn differing(one: &Value, other: &Value) -> Vec<String> {
     let (one, other) = (one.as_object().unwrap(), other.as_object().unwrap());
-    let mut names: Vec<String> =
-        one.iter().filter(|(name, value)| other[*name] != **value).map(|(name, _)| name.clone()).collect();
+    let mut names: Vec<String> = one
+        .iter()
+        .filter(|(name, value)| other[*name] != **value)
+        .map(|(name, _)| name.clone())
+        .collect();
     names.sort();
     names
 }
 
 async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
-    for (table, time) in [(WorkTable::Outbox, "created_at"), (WorkTable::Inbox, "received_at")] {
+    for (table, time) in [
+        (WorkTable::Outbox, "created_at"),
+        (WorkTable::Inbox, "received_at"),
+    ] {
         if db.era() >= Era::E && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
@@ -84,26 +118,61 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                     db.insert(Row::stored_event(stream, 1).id(message)).await;
                 }
                 letters.push(if promoted {
-                    db.insert(table.row().stream(stream).id(message).status(3).at("-1h")).await;
-                    let words = ["promote", "--reason", "r", "--yes", "--generation", "1.0.0", "-o", "json"];
-                    let output = Whizbang::new(db).args(words).args([message.to_string()]).run();
+                    db.insert(table.row().stream(stream).id(message).status(3).at("-1h"))
+                        .await;
+                    let words = [
+                        "promote",
+                        "--reason",
+                        "r",
+                        "--yes",
+                        "--generation",
+                        "1.0.0",
+                        "-o",
+                        "json",
+                    ];
+                    let output = Whizbang::new(db)
+                        .args(words)
+                        .args([message.to_string()])
+                        .run();
                     let id = output.expect_status(0).json()["data"][0]["dead_letter_id"].clone();
                     serde_json::from_value(id).unwrap()
                 } else {
-                    db.insert(table.dead_letter().stream(stream).source(message).at("-1h")).await
+                    db.insert(table.dead_letter().stream(stream).source(message).at("-1h"))
+                        .await
                 });
             }
-            let output = send(&db, letters[0], r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER, "--allow-lossy"]);
+            let output = send(
+                &db,
+                letters[0],
+                r#"{"sku": "B-2"}"#,
+                &[OUT_OF_ORDER, "--allow-lossy"],
+            );
             if stored && db.era() >= Era::E {
                 // The service would store the new message as another event.
-                assert_eq!(output.expect_status(6).json()["data"][0]["code"], "event-stored");
+                assert_eq!(
+                    output.expect_status(6).json()["data"][0]["code"],
+                    "event-stored"
+                );
                 continue;
             }
             let new = new_message(&output.expect_status(0));
-            let replay = ["replay", "--reason", "r", "--yes", OUT_OF_ORDER, "--allow-lossy"];
-            Whizbang::new(&other).args(replay).args([letters[1].to_string()]).run().expect_status(0);
-            let (mut ours, theirs) =
-                (row(&db, table.name(), new).await, row(&other, table.name(), message).await);
+            let replay = [
+                "replay",
+                "--reason",
+                "r",
+                "--yes",
+                OUT_OF_ORDER,
+                "--allow-lossy",
+            ];
+            Whizbang::new(&other)
+                .args(replay)
+                .args([letters[1].to_string()])
+                .run()
+                .expect_status(0);
+            let (mut ours, theirs) = (
+                row(&db, table.name(), new).await,
+                row(&other, table.name(), message).await,
+            );
             assert_eq!(ours["event_data"]["p"], json!({"sku": "B-2"}));
             assert_eq!(ours["status"], theirs["status"].as_i64().unwrap() & !6);
             ours["status"] = theirs["status"].clone();
@@ -114,16 +183,27 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
             let mut differences = differing(&ours, &theirs);
             // Nothing came back: the old dead letter is given up, and the new message is one of its own.
             differences.retain(|name| {
-                ![time, "recovered_from_dead_letter_id", "chain_emitted_at"].contains(&name.as_str())
+                ![time, "recovered_from_dead_letter_id", "chain_emitted_at"]
+                    .contains(&name.as_str())
             });
-            assert_eq!(differences, ["event_data", "message_id"], "{table:?} {promoted} {stored}");
+            assert_eq!(
+                differences,
+                ["event_data", "message_id"],
+                "{table:?} {promoted} {stored}"
+            );
             let old: i64 = db
-                .scalar(&format!("SELECT count(*) FROM {} WHERE message_id = '{message}'", table.name()))
+                .scalar(&format!(
+                    "SELECT count(*) FROM {} WHERE message_id = '{message}'",
+                    table.name()
+                ))
                 .await;
             assert_eq!(old, 0);
         }
     }
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatabase) {
@@ -133,33 +213,64 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
     let new = new_message(&output);
     let after = letter(&db, id).await;
-    let changed = ["operator_actor", "operator_disposition", "operator_notes", "recovery_status"];
+    let changed = [
+        "operator_actor",
+        "operator_disposition",
+        "operator_notes",
+        "recovery_status",
+    ];
     assert_eq!(differing(&before, &after), changed);
-    assert_eq!((&after["recovery_status"], &after["operator_disposition"]), (&json!(4), &json!(3)));
-    screens.add_text("warnings", format!("{:#}", output.json()["data"][0]["warnings"]));
+    assert_eq!(
+        (&after["recovery_status"], &after["operator_disposition"]),
+        (&json!(4), &json!(3))
+    );
+    screens.add_text(
+        "warnings",
+        format!("{:#}", output.json()["data"][0]["warnings"]),
+    );
     let notes = after["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&new.to_string()), "{notes}");
     screens.add_text("notes", notes);
     assert_eq!(
-        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await,
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
+            .await,
         1,
         "nothing is left of the making"
     );
     let (image, made): (Value, Value) = (
-        db.scalar("SELECT before FROM whizbang_operator.items").await,
+        db.scalar("SELECT before FROM whizbang_operator.items")
+            .await,
         db.scalar("SELECT after FROM whizbang_operator.items").await,
     );
     assert_eq!(image, before, "the old body is kept");
-    assert_eq!((&made["message_id"], &made["event_data"]["p"]), (&json!(new), &json!({"sku": "B-2"})));
+    assert_eq!(
+        (&made["message_id"], &made["event_data"]["p"]),
+        (&json!(new), &json!({"sku": "B-2"}))
+    );
     assert_eq!(made["supersedes_message_id"], before["source_id"]);
-    let operation = output.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-    let shown = Whizbang::new(&db).args(["audit", "show", &operation, "-o", "json"]).run().expect_status(0);
-    assert!(shown.stdout.contains(&new.to_string()) && !shown.stdout.contains("B-2"), "{}", shown.stdout);
+    let operation = output.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let shown = Whizbang::new(&db)
+        .args(["audit", "show", &operation, "-o", "json"])
+        .run()
+        .expect_status(0);
+    assert!(
+        shown.stdout.contains(&new.to_string()) && !shown.stdout.contains("B-2"),
+        "{}",
+        shown.stdout
+    );
     // It is found by the new message too, also where nothing else is left of that.
-    let listed = Whizbang::new(&db).args(["audit", "list", "--target", &new.to_string(), "-o", "ids"]).run();
+    let listed = Whizbang::new(&db)
+        .args(["audit", "list", "--target", &new.to_string(), "-o", "ids"])
+        .run();
     assert_eq!(listed.expect_status(0).stdout.trim(), operation);
     for _ in 0..2 {
-        let shown = Whizbang::new(&db).args(["message", "show", &new.to_string()]).run().expect_status(0);
+        let shown = Whizbang::new(&db)
+            .args(["message", "show", &new.to_string()])
+            .run()
+            .expect_status(0);
         assert!(shown.stdout.contains(&operation), "{}", shown.stdout);
         db.execute("DELETE FROM wh_outbox").await;
     }
@@ -177,22 +288,33 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
     let edited = body.replace("1200", "12000");
     let output = send(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
     let mut lines = output.stderr.lines();
-    let both = |line: &str| line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000");
+    let both = |line: &str| {
+        line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000")
+    };
     assert!(lines.any(both), "{}", output.stderr);
-    let same: bool =
-        db.scalar(&format!("SELECT event_data::text = '{edited}'::jsonb::text FROM wh_outbox")).await;
+    let same: bool = db
+        .scalar(&format!(
+            "SELECT event_data::text = '{edited}'::jsonb::text FROM wh_outbox"
+        ))
+        .await;
     assert!(same);
 }
 
 async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
-    let body: String = db.scalar("SELECT (envelope -> 'event_data')::text FROM wh_dead_letters").await;
+    let body: String = db
+        .scalar("SELECT (envelope -> 'event_data')::text FROM wh_dead_letters")
+        .await;
     let before = db.checksum_wh_tables().await;
     let output = send(&db, id, &body, &[OUT_OF_ORDER]).expect_status(0);
     screens.add_text("stderr", &output.stderr);
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn an_invalid_body_is_refused(db: TestDatabase) {
@@ -202,21 +324,32 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
         screens.add_text(&format!("body '{body}'"), &output.stderr);
     }
-    edit(&db, id, &["--body", "/nowhere/body.json", "--yes"]).run().expect_status(2);
+    edit(&db, id, &["--body", "/nowhere/body.json", "--yes"])
+        .run()
+        .expect_status(2);
     let output = edit(&db, id, &["--yes"]).run().expect_status(2);
     assert!(output.stderr.contains("--body FILE"), "{}", output.stderr);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
     let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
     screens.add_text("an envelope without its id", &output.stderr);
     // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
     let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
     let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
     assert!(body["p"].is_null() && !body["h"].is_null(), "{body}");
-    let bare = db.insert(DeadLetter::outbox().body(json!({"sku": "A-1"}))).await;
+    let bare = db
+        .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
+        .await;
     let null = send(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
     if db.era() >= Era::E {
         // The service's function treats a JSON null body as missing.
-        assert_eq!(null.expect_status(6).json()["data"][0]["code"], "server-refused");
+        assert_eq!(
+            null.expect_status(6).json()["data"][0]["code"],
+            "server-refused"
+        );
     } else {
         let null = null.expect_status(0);
         assert!(row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
@@ -227,16 +360,26 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     let event = Uuid::now_v7();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let projection = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;
+    let projection = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await;
     let waiting = Row::outbox();
     let back = db.insert(DeadLetter::outbox().source(waiting.key())).await;
     db.insert(waiting).await;
     let given_up = db.insert(DeadLetter::outbox().status(4)).await;
-    let recovered =
-        db.insert(DeadLetter::outbox().status(3).column("recovered_at", "2026-01-01T00:00:00Z")).await;
+    let recovered = db
+        .insert(
+            DeadLetter::outbox()
+                .status(3)
+                .column("recovered_at", "2026-01-01T00:00:00Z"),
+        )
+        .await;
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::alone().source(message).at("-2h")).await;
-    let newer = db.insert(DeadLetter::alone().source(message).at("-1h")).await;
+    db.insert(DeadLetter::alone().source(message).at("-2h"))
+        .await;
+    let newer = db
+        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
     let before = db.checksum_wh_tables().await;
     let refusals = [
         (projection, "no-body"),
@@ -251,8 +394,20 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
         assert_eq!(output.json()["data"][0]["code"], code, "{output:?}");
     }
     assert_eq!(before, db.checksum_wh_tables().await);
-    send(&db, given_up, "{}", &[OUT_OF_ORDER, "--allow-lossy", "--override-disposition"]).expect_status(0);
-    send(&db, newer, "{}", &["--supersede-older", "--again", "--allow-lossy"]).expect_status(0);
+    send(
+        &db,
+        given_up,
+        "{}",
+        &[OUT_OF_ORDER, "--allow-lossy", "--override-disposition"],
+    )
+    .expect_status(0);
+    send(
+        &db,
+        newer,
+        "{}",
+        &["--supersede-older", "--again", "--allow-lossy"],
+    )
+    .expect_status(0);
     let open: i64 = db
         .scalar(&format!(
             "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{message}' AND recovery_status <> 4"
@@ -266,21 +421,30 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     let editor = editor(r#"echo '{"sku": "B-2"}' > "$1""#);
     let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
     terminal.expect("edit 1 of 1?");
-    db.execute(r#"UPDATE wh_dead_letters SET envelope = '{"event_data": {"other": 1}, "metadata": {}}'"#)
-        .await;
+    db.execute(
+        r#"UPDATE wh_dead_letters SET envelope = '{"event_data": {"other": 1}, "metadata": {}}'"#,
+    )
+    .await;
     terminal.send("y\r");
     let output = terminal.finish();
     assert_eq!(output.status, 6, "{}", output.stdout);
-    let rows: i64 =
-        db.scalar("SELECT (SELECT count(*) FROM wh_outbox) + (SELECT count(*) FROM wh_dead_letters)").await;
-    assert_eq!((rows, letter(&db, id).await["recovery_status"].clone()), (1, json!(0)));
+    let rows: i64 = db
+        .scalar("SELECT (SELECT count(*) FROM wh_outbox) + (SELECT count(*) FROM wh_dead_letters)")
+        .await;
+    assert_eq!(
+        (rows, letter(&db, id).await["recovery_status"].clone()),
+        (1, json!(0))
+    );
 }
 
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::alone()).await;
     let before = db.checksum_wh_tables().await;
-    let output = edit(&db, id, &["--body", "-", "--dry-run"]).stdin("{}").run().expect_status(0);
+    let output = edit(&db, id, &["--body", "-", "--dry-run"])
+        .stdin("{}")
+        .run()
+        .expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     assert_eq!(before, db.checksum_wh_tables().await);
 }
@@ -333,7 +497,8 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
 
 async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
-    let script = r#"if grep -q oops "$1"; then echo '{"sku": "B-2"}' > "$1"; else echo '{oops' > "$1"; fi"#;
+    let script =
+        r#"if grep -q oops "$1"; then echo '{"sku": "B-2"}' > "$1"; else echo '{oops' > "$1"; fi"#;
     for (again, status) in [(false, 5), (true, 0)] {
         let editor = editor(script);
         let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
@@ -349,7 +514,9 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     }
     // An editor that fails changes nothing.
     let other = db.insert(DeadLetter::outbox()).await;
-    let output = on_terminal(&db, other, &editor("exit 3")).spawn_on_terminal().finish();
+    let output = on_terminal(&db, other, &editor("exit 3"))
+        .spawn_on_terminal()
+        .finish();
     assert_eq!(output.status, 5, "{}", output.stdout);
 }
 
@@ -357,6 +524,12 @@ async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
     let told = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;
-    assert!(told.contains("note") && told.contains("[redacted]"), "{told}");
-    assert!(!told.contains("4111") && !told.contains("hunter2"), "{told}");
+    assert!(
+        told.contains("note") && told.contains("[redacted]"),
+        "{told}"
+    );
+    assert!(
+        !told.contains("4111") && !told.contains("hunter2"),
+        "{told}"
+    );
 }

@@ -23,9 +23,20 @@ on_eras!(
 /// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
 async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
     let (stream, body) = (Uuid::now_v7(), json!({"p": {"name": secret}}));
-    promote(db, db.insert(Row::outbox().stream(stream).body(body.clone())).await);
+    promote(
+        db,
+        db.insert(Row::outbox().stream(stream).body(body.clone()))
+            .await,
+    );
     for _ in 0..2 {
-        db.insert(DeadLetter::outbox().stream(stream).body(body.clone()).status(4).at("-200d")).await;
+        db.insert(
+            DeadLetter::outbox()
+                .stream(stream)
+                .body(body.clone())
+                .status(4)
+                .at("-200d"),
+        )
+        .await;
     }
     stream
 }
@@ -39,23 +50,50 @@ async fn copies_of(db: &TestDatabase, secret: &str) -> i64 {
 }
 
 fn doctor(db: &TestDatabase) -> Value {
-    let report = Whizbang::new(db).args(["doctor", "-o", "json"]).run().expect_status(0).json();
+    let report = Whizbang::new(db)
+        .args(["doctor", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     let findings = report["data"].as_array().unwrap();
-    findings.iter().find(|finding| finding["check"] == "purged-streams").unwrap()["status"].clone()
+    findings
+        .iter()
+        .find(|finding| finding["check"] == "purged-streams")
+        .unwrap()["status"]
+        .clone()
 }
 
 fn plan(db: &TestDatabase, stream: Uuid) -> String {
-    let words = ["stream", "erase", &stream.to_string(), "--plan-only", "--reason", "r", "-o", "json"];
+    let words = [
+        "stream",
+        "erase",
+        &stream.to_string(),
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
     operation(Whizbang::new(db).args(words).run())
 }
 
 fn verify(db: &TestDatabase) {
-    Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
-    let (purged, _) = (stream_with(&db, "Lovelace").await, stream_with(&db, "Babbage").await);
-    change(&db, &["dlq", "purge", "--older-than", "90d", "--chunk", "3"]).expect_status(0);
+    let (purged, _) = (
+        stream_with(&db, "Lovelace").await,
+        stream_with(&db, "Babbage").await,
+    );
+    change(
+        &db,
+        &["dlq", "purge", "--older-than", "90d", "--chunk", "3"],
+    )
+    .expect_status(0);
     assert_eq!(doctor(&db), "ok");
     purge_stream(&db, purged).await;
     assert_eq!(doctor(&db), "warning");
@@ -64,7 +102,13 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
     assert_eq!(copies_of(&db, "Lovelace").await, 4);
     let erased = done(&db, &["stream", "erase", "--all"]);
     assert_eq!(erased["after"], json!({"dead_letters": 1, "saved_rows": 3}));
-    assert_eq!((copies_of(&db, "Lovelace").await, copies_of(&db, "Babbage").await), (0, 4));
+    assert_eq!(
+        (
+            copies_of(&db, "Lovelace").await,
+            copies_of(&db, "Babbage").await
+        ),
+        (0, 4)
+    );
     assert_eq!(doctor(&db), "ok");
     verify(&db);
 
@@ -80,7 +124,12 @@ async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
     // The function checks for itself, because an operator can call it directly.
     let planned = plan(&db, stream);
     let call = format!("SELECT whizbang_operator.erase_items('{planned}', '{{{stream}}}')");
-    let error = db.connect().await.execute(sqlx::AssertSqlSafe(call)).await.unwrap_err();
+    let error = db
+        .connect()
+        .await
+        .execute(sqlx::AssertSqlSafe(call))
+        .await
+        .unwrap_err();
     assert_eq!(error.as_database_error().unwrap().code().unwrap(), "42501");
     assert_eq!(copies_of(&db, "Lovelace").await, 4);
 }
@@ -99,12 +148,26 @@ async fn an_erasure_can_be_planned(db: TestDatabase) {
 async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     let db = TestDatabase::new(Era::EPlus).await;
     let [message] = Message::events();
-    let letter = message.import(&db, BrokerImport { has_session: false, has_envelope_type: false }).await;
+    let letter = message
+        .import(
+            &db,
+            BrokerImport {
+                has_session: false,
+                has_envelope_type: false,
+            },
+        )
+        .await;
     done(&db, &["dlq", "hold", &letter.to_string()]);
     purge_stream(&db, message.stream).await;
 
     let refused = change(&db, &["replay", &letter.to_string()]).expect_status(6);
-    assert!(refused.stdout.contains(&format!("stream erase {}", message.stream)), "{}", refused.stdout);
+    assert!(
+        refused
+            .stdout
+            .contains(&format!("stream erase {}", message.stream)),
+        "{}",
+        refused.stdout
+    );
     done(&db, &["stream", "erase", "--all"]);
 
     assert_eq!(copies_of(&db, "AggregateId").await, 0);

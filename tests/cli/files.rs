@@ -15,8 +15,11 @@ use crate::support::era::Era;
 
 const MIB: usize = 1024 * 1024;
 
-const WRITERS: [&[&str]; 3] =
-    [&["dlq", "export", "--force", "--to"], &["report", "--force", "--to"], &["metrics", "--textfile"]];
+const WRITERS: [&[&str]; 3] = [
+    &["dlq", "export", "--force", "--to"],
+    &["report", "--force", "--to"],
+    &["metrics", "--textfile"],
+];
 
 #[track_caller]
 fn refused_briefly(output: Output, status: i32) {
@@ -30,7 +33,8 @@ async fn links_are_followed_and_pipes_are_left_alone() {
     db.insert(DeadLetter::outbox()).await;
     for writer in WRITERS {
         let program = Whizbang::new(&db).args(writer).args(["out.prom"]);
-        let [out, link, real] = ["out.prom", "sub/link", "sub/real"].map(|name| program.home().join(name));
+        let [out, link, real] =
+            ["out.prom", "sub/link", "sub/real"].map(|name| program.home().join(name));
         fs::create_dir(program.home().join("sub")).unwrap();
         symlink("sub/link", &out).unwrap();
         symlink("real", &link).unwrap();
@@ -48,14 +52,18 @@ async fn links_are_followed_and_pipes_are_left_alone() {
         program.run().expect_status(74);
         fs::rename(&real, &out).unwrap();
         program.run().expect_status(74);
-        assert!(out.symlink_metadata().unwrap().file_type().is_fifo(), "{writer:?}");
+        assert!(
+            out.symlink_metadata().unwrap().file_type().is_fifo(),
+            "{writer:?}"
+        );
     }
 }
 
 #[test]
 fn toml_files_are_limited() {
     let runbook = "[[step]]\nname = 'look'\nrun = ['overview']\n";
-    let padded = |text: &str, bytes: usize| format!("{text}#{}", "a".repeat(bytes - text.len() - 1));
+    let padded =
+        |text: &str, bytes: usize| format!("{text}#{}", "a".repeat(bytes - text.len() - 1));
     for (bytes, status) in [(MIB, 0), (MIB + 1, 78)] {
         let program = Whizbang::without_database().config(&padded("", bytes));
         refused_briefly(program.args(["config", "check"]).run(), status);
@@ -68,8 +76,13 @@ fn toml_files_are_limited() {
 #[test]
 fn a_pattern_that_would_be_slow_is_refused() {
     for (pattern, status) in [("a.{0,1000}x", 0), ("(.{0,200}){0,200}x", 78)] {
-        let rule = format!("[[classify]]\nname = 'slow'\nverdict = 'page'\nerror_matches = '{pattern}'\n");
-        Whizbang::without_database().config(&rule).args(["config", "check"]).run().expect_status(status);
+        let rule =
+            format!("[[classify]]\nname = 'slow'\nverdict = 'page'\nerror_matches = '{pattern}'\n");
+        Whizbang::without_database()
+            .config(&rule)
+            .args(["config", "check"])
+            .run()
+            .expect_status(status);
     }
 }
 
@@ -77,11 +90,21 @@ fn a_pattern_that_would_be_slow_is_refused() {
 async fn a_long_line_is_refused_in_a_short_message() {
     let db = TestDatabase::new(Era::EPlus).await;
     let long = "a".repeat(60_000);
-    for text in [long.clone(), long.repeat(2), format!("{{\"dead_letter_id\": \"{long}\"}}")] {
+    for text in [
+        long.clone(),
+        long.repeat(2),
+        format!("{{\"dead_letter_id\": \"{long}\"}}"),
+    ] {
         for command in [&["dlq", "import"][..], &["replay"]] {
-            let program = Whizbang::new(&db).args(command).args(["-", "--reason", "r", "--yes"]);
+            let program = Whizbang::new(&db)
+                .args(command)
+                .args(["-", "--reason", "r", "--yes"]);
             let output = program.stdin(text.as_str()).run();
-            assert!([2, 7].contains(&output.status) && output.stderr.len() < 4_000, "{}", output.status);
+            assert!(
+                [2, 7].contains(&output.status) && output.stderr.len() < 4_000,
+                "{}",
+                output.status
+            );
         }
     }
 }
@@ -95,14 +118,20 @@ async fn a_line_past_the_limit_stops_the_command() {
     write!(file, "{id}").unwrap();
     file.write_all(&vec![b' '; 128 * MIB + 1 - 36]).unwrap();
     refused_briefly(program.run(), 2);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
 async fn sigterm_stops_a_read_that_began_after_connecting() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
-    let program = Whizbang::new(&db).args(["dlq", "edit", &id, "--body", "pipe", "--reason", "r", "--yes"]);
+    let program = Whizbang::new(&db).args([
+        "dlq", "edit", &id, "--body", "pipe", "--reason", "r", "--yes",
+    ]);
     let pipe = program.home().join("pipe");
     mkfifo(&pipe, Mode::S_IRWXU).unwrap();
     let running = program.spawn();
@@ -113,7 +142,9 @@ async fn sigterm_stops_a_read_that_began_after_connecting() {
         writer.write_all(&vec![b' '; 2 * MIB]).unwrap();
         written.send(writer).unwrap();
     });
-    let _still_open = wait.recv_timeout(std::time::Duration::from_secs(90)).unwrap();
+    let _still_open = wait
+        .recv_timeout(std::time::Duration::from_secs(90))
+        .unwrap();
     running.signal(Signal::SIGTERM);
     running.wait().expect_status(-(Signal::SIGTERM as i32));
 }

@@ -24,7 +24,9 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 fn found(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
-    let report = run(db, &[&["find"], args, &["-o", "json"]].concat()).expect_status(0).json();
+    let report = run(db, &[&["find"], args, &["-o", "json"]].concat())
+        .expect_status(0)
+        .json();
     report["data"].as_array().unwrap().clone()
 }
 
@@ -54,14 +56,17 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     db.insert(Row::outbox().body(order("SO-77"))).await;
     db.insert(Row::outbox().body(order("SO-770"))).await;
     db.insert(Row::inbox().body(order("SO-77")).parked()).await;
-    db.insert(Row::perspective_event().failed("SO-77 is not known")).await;
+    db.insert(Row::perspective_event().failed("SO-77 is not known"))
+        .await;
     for _ in 0..2 {
-        db.insert(
-            DeadLetter::outbox().column("envelope", json!({"event_data": order("SO-77"), "metadata": {}})),
-        )
+        db.insert(DeadLetter::outbox().column(
+            "envelope",
+            json!({"event_data": order("SO-77"), "metadata": {}}),
+        ))
         .await;
     }
-    db.insert(DeadLetter::outbox().error("order so-77 was refused")).await;
+    db.insert(DeadLetter::outbox().error("order so-77 was refused"))
+        .await;
     let rows = found(&db, &["so-77"]);
     assert_eq!(
         places(&rows),
@@ -74,11 +79,19 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
         ]
     );
     assert_eq!(rows[1]["ids"].as_array().unwrap().len(), 2);
-    assert_eq!(places(&found(&db, &["so-77", "--in", "dead-letters"])).len(), 2);
+    assert_eq!(
+        places(&found(&db, &["so-77", "--in", "dead-letters"])).len(),
+        2
+    );
 
     screens.add(&run(&db, &["find", "no", "such", "order"]).expect_status(0));
     let late = run(&db, &["find", "so-77", "--within", "0s"]).expect_status(0);
-    assert!(late.stderr.contains("find so-77 --in dead-letters --within 1m"), "{}", late.stderr);
+    assert!(
+        late.stderr
+            .contains("find so-77 --in dead-letters --within 1m"),
+        "{}",
+        late.stderr
+    );
 }
 
 async fn an_id_is_found_whatever_it_names(db: TestDatabase) {
@@ -102,18 +115,31 @@ async fn an_id_is_found_whatever_it_names(db: TestDatabase) {
 async fn the_suggested_command_is_accepted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let envelope = |number: &str| json!({"event_data": order(number), "metadata": {}});
-    db.insert(DeadLetter::alone().column("envelope", envelope("A 1"))).await;
+    db.insert(DeadLetter::alone().column("envelope", envelope("A 1")))
+        .await;
     for _ in 0..2 {
-        db.insert(DeadLetter::alone().column("envelope", envelope("A 2"))).await;
+        db.insert(DeadLetter::alone().column("envelope", envelope("A 2")))
+            .await;
     }
-    db.insert(DeadLetter::alone().status(4).column("envelope", envelope("A 3"))).await;
-    db.insert(DeadLetter::alone().error("it's 50% of a_b")).await;
+    db.insert(
+        DeadLetter::alone()
+            .status(4)
+            .column("envelope", envelope("A 3")),
+    )
+    .await;
+    db.insert(DeadLetter::alone().error("it's 50% of a_b"))
+        .await;
     db.insert(Row::outbox().body(order("A 4"))).await;
-    db.insert(Row::stored_event(Uuid::now_v7(), 1).body(json!({"number": "A 5"}))).await;
+    db.insert(Row::stored_event(Uuid::now_v7(), 1).body(json!({"number": "A 5"})))
+        .await;
     for text in ["a 1", "a 2", "a 3", "A 4", "a 5", "It's 50%"] {
         let rows = found(&db, &[text]);
         assert_eq!(rows.len(), 1, "{text}: {rows:?}");
-        let next = rows[0]["next"].as_array().unwrap().iter().filter_map(Value::as_str);
+        let next = rows[0]["next"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(Value::as_str);
         let commands: Vec<&str> = next.filter(|line| line.starts_with("whizbang ")).collect();
         assert!(!commands.is_empty(), "{text}");
         assert_eq!(
@@ -124,8 +150,15 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
         for command in commands {
             let line = command.replace("--reason '..'", "--reason test --yes");
             let words = shell(&line);
-            let output = run(&db, &words[1..].iter().map(String::as_str).collect::<Vec<_>>());
-            assert_eq!(output.status, 0, "{command}: {}{}", output.stdout, output.stderr);
+            let output = run(
+                &db,
+                &words[1..].iter().map(String::as_str).collect::<Vec<_>>(),
+            );
+            assert_eq!(
+                output.status, 0,
+                "{command}: {}{}",
+                output.stdout, output.stderr
+            );
         }
     }
 }
@@ -134,17 +167,38 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-1h").body(order("SO-7")).parked()).await;
+    let head = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-1h")
+                .body(order("SO-7"))
+                .parked(),
+        )
+        .await;
     for _ in 0..2 {
-        db.insert(Row::outbox().stream(stream).body(order("SO-7"))).await;
-        db.insert(Row::inbox().stream(stream).body(order("SO-7"))).await;
+        db.insert(Row::outbox().stream(stream).body(order("SO-7")))
+            .await;
+        db.insert(Row::inbox().stream(stream).body(order("SO-7")))
+            .await;
     }
     for text in ["SO-7", "so-"] {
         let rows = found(&db, &[text]);
-        let next: Vec<&str> = rows[0]["next"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+        let next: Vec<&str> = rows[0]["next"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(Value::as_str)
+            .collect();
         screens.add_text(text, next[0]);
-        let command = next.iter().find(|line| line.starts_with("whizbang ")).unwrap();
-        assert!(command.starts_with(&format!("whizbang retry {head}")), "{text}: {next:?}");
+        let command = next
+            .iter()
+            .find(|line| line.starts_with("whizbang "))
+            .unwrap();
+        assert!(
+            command.starts_with(&format!("whizbang retry {head}")),
+            "{text}: {next:?}"
+        );
     }
 }
 
@@ -172,10 +226,20 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     let saved = json!({"event_data": {}, "metadata": {}, "is_event": true, "scope": {"t": "zeta"}});
     let mut letters = Vec::new();
     for envelope in [told, saved] {
-        letters.push(db.insert(DeadLetter::outbox().column("envelope", envelope)).await.to_string());
+        letters.push(
+            db.insert(DeadLetter::outbox().column("envelope", envelope))
+                .await
+                .to_string(),
+        );
     }
-    let event = db.insert(Row::stored_event(Uuid::now_v7(), 1).scope(json!({"t": "zeta"}))).await;
-    letters.push(db.insert(DeadLetter::perspective().event(event)).await.to_string());
+    let event = db
+        .insert(Row::stored_event(Uuid::now_v7(), 1).scope(json!({"t": "zeta"})))
+        .await;
+    letters.push(
+        db.insert(DeadLetter::perspective().event(event))
+            .await
+            .to_string(),
+    );
     db.insert(DeadLetter::outbox()).await;
     letters.sort();
     for condition in ["scope.t=zeta", "scope.tenantId=zeta", "t=zeta"] {
@@ -184,9 +248,17 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
         ids.sort_unstable();
         assert_eq!(ids, letters, "{condition}");
     }
-    let by = run(&db, &["dlq", "histogram", "--by", "tenant", "-o", "json"]).expect_status(0).json();
-    assert_eq!((&by["data"][0]["group"], &by["data"][0]["count"]), (&json!("zeta"), &json!(3)));
-    assert_eq!((&by["data"][1]["group"], &by["data"][1]["count"]), (&json!("acme"), &json!(1)));
+    let by = run(&db, &["dlq", "histogram", "--by", "tenant", "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        (&by["data"][0]["group"], &by["data"][0]["count"]),
+        (&json!("zeta"), &json!(3))
+    );
+    assert_eq!(
+        (&by["data"][1]["group"], &by["data"][1]["count"]),
+        (&json!("acme"), &json!(1))
+    );
     let list = run(&db, &["dlq", "list", "--columns", "tenant", "-o", "csv"]).expect_status(0);
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
 }
@@ -194,16 +266,23 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
 #[tokio::test]
 async fn a_text_is_found_behind_many_rows_that_lack_it() {
     let db = TestDatabase::new(Era::D).await;
-    let oldest = db.insert(Row::outbox().id(Uuid::from_u128(1)).body(order("SO-77"))).await;
+    let oldest = db
+        .insert(Row::outbox().id(Uuid::from_u128(1)).body(order("SO-77")))
+        .await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
          SELECT gen_random_uuid(), 'Shop.Order', '{}', '{}' FROM generate_series(1, 3000)",
     )
     .await;
-    let report = run(&db, &["find", "SO-77", "--within", "5m", "-o", "json"]).expect_status(0).json();
+    let report = run(&db, &["find", "SO-77", "--within", "5m", "-o", "json"])
+        .expect_status(0)
+        .json();
     assert_eq!(report["data"][0]["id"], json!(oldest));
-    let outbox =
-        report["summary"]["searched"].as_array().unwrap().iter().filter(|one| one["place"] == "outbox");
+    let outbox = report["summary"]["searched"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|one| one["place"] == "outbox");
     let rows: i64 = outbox.map(|one| one["rows"].as_i64().unwrap()).sum();
     assert_eq!(rows, 3001);
 }
@@ -213,14 +292,33 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
     for row in [Row::outbox, Row::inbox] {
         let db = TestDatabase::new(Era::C).await;
         db.insert(Row::live_instance()).await;
-        let of_tenant = || row().stream(Uuid::now_v7()).scope(json!({"t": "zeta"})).scheduled_in("4m");
-        let worst = db.insert(of_tenant().failed("402 card declined").attempts(9).at("-1h")).await;
+        let of_tenant = || {
+            row()
+                .stream(Uuid::now_v7())
+                .scope(json!({"t": "zeta"}))
+                .scheduled_in("4m")
+        };
+        let worst = db
+            .insert(
+                of_tenant()
+                    .failed("402 card declined")
+                    .attempts(9)
+                    .at("-1h"),
+            )
+            .await;
         for _ in 0..4 {
             db.insert(of_tenant().failed("timeout").attempts(1)).await;
         }
         let rows = found(&db, &["zeta"]);
-        let mut next = rows[0]["next"].as_array().unwrap().iter().filter_map(Value::as_str);
+        let mut next = rows[0]["next"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(Value::as_str);
         let command = next.find(|line| line.starts_with("whizbang ")).unwrap();
-        assert!(command.starts_with(&format!("whizbang promote {worst}")), "{rows:?}");
+        assert!(
+            command.starts_with(&format!("whizbang promote {worst}")),
+            "{rows:?}"
+        );
     }
 }

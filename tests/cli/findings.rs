@@ -46,8 +46,13 @@ fn check(db: &TestDatabase) -> Output {
 }
 
 fn list(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
-    let list = whizbang(db, &["finding", "list", "-o", "json"]).args(args.iter().copied()).run();
-    list.expect_status(0).json()["data"].as_array().unwrap().clone()
+    let list = whizbang(db, &["finding", "list", "-o", "json"])
+        .args(args.iter().copied())
+        .run();
+    list.expect_status(0).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 /// `saga state occurrences reopened`, in the order of the sagas.
@@ -56,7 +61,13 @@ fn states(db: &TestDatabase) -> Vec<String> {
         .iter()
         .map(|finding| {
             let word = |key: &str| finding[key].to_string().replace('"', "");
-            format!("{} {} {} {}", word("saga_id"), word("state"), word("occurrences"), word("reopened"))
+            format!(
+                "{} {} {} {}",
+                word("saga_id"),
+                word("state"),
+                word("occurrences"),
+                word("reopened")
+            )
         })
         .collect();
     states.sort();
@@ -76,7 +87,13 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
     assert_eq!(counts(&first), [1, 0, 0, 0]);
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 0, 0, 0]);
     assert_eq!(states(&db), ["s-1 open 2 0"]);
-    assert_eq!((list(&db, &["--since", "1h"]).len(), list(&db, &["--until", "1h"]).len()), (1, 0));
+    assert_eq!(
+        (
+            list(&db, &["--since", "1h"]).len(),
+            list(&db, &["--until", "1h"]).len()
+        ),
+        (1, 0)
+    );
     capture(&db, "s-1", 1).await;
     capture(&db, "s-2", 2).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [1, 0, 1, 0]);
@@ -84,19 +101,30 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
     capture(&db, "s-1", 3).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 1, 0, 0]);
     assert_eq!(states(&db), ["s-1 open 3 1", "s-2 open 2 0"]);
-    let shown = whizbang(&db, &["finding", "show", "s-1", "-o", "json"]).run().expect_status(0).json();
+    let shown = whizbang(&db, &["finding", "show", "s-1", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     let history: Vec<(String, String)> = shown["data"][0]["history"]
         .as_array()
         .unwrap()
         .iter()
-        .map(|change| (change["change"].to_string(), change["details"]["captures"].to_string()))
+        .map(|change| {
+            (
+                change["change"].to_string(),
+                change["details"]["captures"].to_string(),
+            )
+        })
         .collect();
     let expected = [("opened", "2"), ("closed", "2"), ("reopened", "3")];
     assert_eq!(
         history,
         expected.map(|(change, captures)| (format!("\"{change}\""), format!("\"{captures}\"")))
     );
-    assert_eq!(shown["data"][0]["details"], json!({"amount": "12.50", "captures": "3"}));
+    assert_eq!(
+        shown["data"][0]["details"],
+        json!({"amount": "12.50", "captures": "3"})
+    );
 }
 
 #[tokio::test]
@@ -116,7 +144,11 @@ async fn checks_at_the_same_moment_open_one_finding() {
         opened += output.json()["data"][0]["opened"].as_i64().unwrap();
     }
     assert_eq!((opened, list(&db, &[]).len()), (40, 40));
-    assert!(list(&db, &[]).iter().all(|finding| finding["state"] == "open" && finding["reopened"] == 0));
+    assert!(
+        list(&db, &[])
+            .iter()
+            .all(|finding| finding["state"] == "open" && finding["reopened"] == 0)
+    );
 }
 
 #[tokio::test]
@@ -124,11 +156,14 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
-    db.execute(&format!("ALTER TABLE {SCHEMA}.captures RENAME TO away")).await;
+    db.execute(&format!("ALTER TABLE {SCHEMA}.captures RENAME TO away"))
+        .await;
     check(&db).expect_status(3);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
-    db.execute(&format!("CREATE VIEW {SCHEMA}.captures AS SELECT a.* FROM {SCHEMA}.away AS a, pg_sleep(60)"))
-        .await;
+    db.execute(&format!(
+        "CREATE VIEW {SCHEMA}.captures AS SELECT a.* FROM {SCHEMA}.away AS a, pg_sleep(60)"
+    ))
+    .await;
     check(&db).expect_status(3);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
     // More violations than the read limit: the unread ones must not count as gone.
@@ -140,7 +175,9 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
     .await;
     let output = check(&db).expect_status(1);
     assert_eq!(output.json()["data"][0]["complete"], false);
-    let state: String = db.scalar("SELECT state FROM whizbang_operator.findings WHERE key = 's-1'").await;
+    let state: String = db
+        .scalar("SELECT state FROM whizbang_operator.findings WHERE key = 's-1'")
+        .await;
     assert_eq!(state, "open");
 }
 
@@ -149,11 +186,13 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
-    db.execute("UPDATE whizbang_operator.findings SET checked_at = now() + interval '1h'").await;
+    db.execute("UPDATE whizbang_operator.findings SET checked_at = now() + interval '1h'")
+        .await;
     capture(&db, "s-1", 1).await;
     check(&db).expect_status(0);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
-    db.execute("UPDATE whizbang_operator.findings SET state = 'closed'").await;
+    db.execute("UPDATE whizbang_operator.findings SET state = 'closed'")
+        .await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
     assert_eq!(states(&db), ["s-1 closed 1 0"]);
@@ -175,8 +214,12 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     resolve(&["--evidence", "x"]).expect_status(5);
     resolve(&["--evidence", "refund 4711 booked", "--dry-run"]).expect_status(0);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
-    let done = resolve(&["--evidence", "refund 4711 booked", "--yes", "--break-glass"]).expect_status(0);
-    let operation = done.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let done =
+        resolve(&["--evidence", "refund 4711 booked", "--yes", "--break-glass"]).expect_status(0);
+    let operation = done.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     screens.add_text("warning", &done.json()["data"][0]["warnings"][0]);
     let finding = list(&db, &["--state", "resolved"]).remove(0);
     assert_eq!(finding["evidence"], "refund 4711 booked");
@@ -184,12 +227,18 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     assert_eq!(finding["needs_approval"], true);
     resolve(&["--evidence", "again", "--yes"]).expect_status(6);
 
-    let record = whizbang(&db, &["audit", "show", &operation, "-o", "json"]).run().expect_status(0).json();
+    let record = whizbang(&db, &["audit", "show", &operation, "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(record["data"][0]["action"], "resolve");
     whizbang(&db, &["audit", "verify"]).run().expect_status(0);
 
     let same = check(&db).expect_status(0).json();
-    assert_eq!((&same["data"][0]["verdict"], &same["data"][0]["resolved"]), (&json!("violated"), &json!(1)));
+    assert_eq!(
+        (&same["data"][0]["verdict"], &same["data"][0]["resolved"]),
+        (&json!("violated"), &json!(1))
+    );
     capture(&db, "s-1", 3).await;
     let other = check(&db).expect_status(1).json();
     assert_eq!(other["data"][0]["reopened"], 1);
@@ -213,7 +262,12 @@ async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
         "--break-glass",
     ];
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
-    whizbang(&db, &resolve.map(|word| if word == "s-1" { id.as_str() } else { word })).run().expect_status(0);
+    whizbang(
+        &db,
+        &resolve.map(|word| if word == "s-1" { id.as_str() } else { word }),
+    )
+    .run()
+    .expect_status(0);
     capture(&db, "s-1", 1).await;
     assert_eq!(check(&db).expect_status(0).json()["data"][0]["closed"], 1);
     // A new capture, although its details match the earlier one.
@@ -229,15 +283,36 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
     check(&db).expect_status(1);
     capture(&db, "s-1", 1).await;
     check(&db).expect_status(0);
-    let id = list(&db, &["--state", "closed"])[0]["finding_id"].as_str().unwrap().to_owned();
+    let id = list(&db, &["--state", "closed"])[0]["finding_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let resolve = |id: &str| {
-        let args = ["finding", "resolve", id, "--evidence", "x", "--reason", "r", "--yes", "-o", "json"];
+        let args = [
+            "finding",
+            "resolve",
+            id,
+            "--evidence",
+            "x",
+            "--reason",
+            "r",
+            "--yes",
+            "-o",
+            "json",
+        ];
         whizbang(&db, &args).run().expect_status(6).json()
     };
     assert_eq!(resolve(&id)["data"][0]["code"], "closed");
-    assert_eq!(resolve("0198c9a4-0000-7000-8000-000000000001")["data"][0]["code"], "not-found");
-    whizbang(&db, &["finding", "show", &id, "nonsense"]).run().expect_status(3);
-    whizbang(&db, &["finding", "show", "nonsense"]).run().expect_status(6);
+    assert_eq!(
+        resolve("0198c9a4-0000-7000-8000-000000000001")["data"][0]["code"],
+        "not-found"
+    );
+    whizbang(&db, &["finding", "show", &id, "nonsense"])
+        .run()
+        .expect_status(3);
+    whizbang(&db, &["finding", "show", "nonsense"])
+        .run()
+        .expect_status(6);
 }
 
 #[tokio::test]
@@ -247,8 +322,11 @@ async fn findings_are_filtered_and_paged() {
         capture(&db, saga, 2).await;
         check(&db).expect_status(1);
     }
-    db.insert(crate::support::row::Row::outbox().attempts(11)).await;
-    whizbang(&db, &["invariant", "check", "past-cap-without-error"]).run().expect_status(1);
+    db.insert(crate::support::row::Row::outbox().attempts(11))
+        .await;
+    whizbang(&db, &["invariant", "check", "past-cap-without-error"])
+        .run()
+        .expect_status(1);
     let sagas = |args: &[&str]| {
         list(&db, args)
             .iter()
@@ -260,10 +338,15 @@ async fn findings_are_filtered_and_paged() {
     assert_eq!(sagas(&["--saga", "checkout"]), ["s-3", "s-2", "s-1"]);
     assert_eq!(sagas(&["--saga", "s-2", "--saga", "s-3"]), ["s-3", "s-2"]);
     assert_eq!(sagas(&["--severity", "warning"]), ["-"]);
-    assert_eq!(sagas(&["--invariant", "double-capture", "--state", "open"]), ["s-3", "s-2", "s-1"]);
+    assert_eq!(
+        sagas(&["--invariant", "double-capture", "--state", "open"]),
+        ["s-3", "s-2", "s-1"]
+    );
     assert_eq!(sagas(&["--state", "closed"]), Vec::<String>::new());
-    let page =
-        whizbang(&db, &["finding", "list", "--limit", "3", "-o", "json"]).run().expect_status(0).json();
+    let page = whizbang(&db, &["finding", "list", "--limit", "3", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     let next = page["page"]["next"].as_str().unwrap().to_owned();
     assert_eq!(sagas(&["--after", &next]), ["s-1"]);
 }
@@ -273,24 +356,47 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     let args = ["invariant", "check", "double-capture", "-o", "json"];
-    whizbang(&db, &args).args(["--no-record"]).run().expect_status(1);
+    whizbang(&db, &args)
+        .args(["--no-record"])
+        .run()
+        .expect_status(1);
     assert_eq!(states(&db), Vec::<String>::new());
     let (role, url) = db.create_role().await;
     let grants = migrate(&db, &["grants", "--role", &role, "--read-only"]).expect_status(0);
     psql(&db, &grants.stdout).expect_status(0);
-    db.execute(&format!("GRANT SELECT ON {SCHEMA}.captures TO {role}")).await;
-    let output = whizbang(&db, &args).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(1);
+    db.execute(&format!("GRANT SELECT ON {SCHEMA}.captures TO {role}"))
+        .await;
+    let output = whizbang(&db, &args)
+        .env("WHIZBANG_DATABASE_URL", &url)
+        .run()
+        .expect_status(1);
     assert!(output.stderr.contains("warning: "), "{}", output.stderr);
     assert_eq!(output.json()["summary"]["recorded"], false);
     assert_eq!(states(&db), Vec::<String>::new());
     // An operator may check and settle.
     let grants = migrate(&db, &["grants", "--role", &role]).expect_status(0);
     psql(&db, &grants.stdout).expect_status(0);
-    let output = whizbang(&db, &args).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(1);
+    let output = whizbang(&db, &args)
+        .env("WHIZBANG_DATABASE_URL", &url)
+        .run()
+        .expect_status(1);
     assert_eq!(output.json()["summary"]["recorded"], true);
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
-    let resolve = ["finding", "resolve", &id, "--evidence", "x", "--reason", "r", "--yes", "--break-glass"];
-    whizbang(&db, &resolve).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(0);
+    let resolve = [
+        "finding",
+        "resolve",
+        &id,
+        "--evidence",
+        "x",
+        "--reason",
+        "r",
+        "--yes",
+        "--break-glass",
+    ];
+    whizbang(&db, &resolve)
+        .env("WHIZBANG_DATABASE_URL", &url)
+        .run()
+        .expect_status(0);
 }
 
 #[tokio::test]
@@ -300,11 +406,21 @@ async fn without_its_migration_a_check_names_it() {
         "DROP TABLE whizbang_operator.finding_changes, whizbang_operator.findings, whizbang_operator.invariant_checks",
     )
     .await;
-    for args in [&["invariant", "check"][..], &["finding", "list"], &["finding", "show", "s-1"]] {
+    for args in [
+        &["invariant", "check"][..],
+        &["finding", "list"],
+        &["finding", "show", "s-1"],
+    ] {
         let output = whizbang(&db, args).run().expect_status(7);
-        assert!(output.stderr.contains("whizbang migrate run"), "{}", output.stderr);
+        assert!(
+            output.stderr.contains("whizbang migrate run"),
+            "{}",
+            output.stderr
+        );
     }
-    whizbang(&db, &["invariant", "check", "--no-record"]).run().expect_status(0);
+    whizbang(&db, &["invariant", "check", "--no-record"])
+        .run()
+        .expect_status(0);
     whizbang(&db, &["invariant", "list"]).run().expect_status(0);
 }
 
@@ -330,20 +446,42 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     let first = at(&every);
     let running = going_on(db, &first).await;
     // The lock is still held several transactions later.
-    while db.scalar::<i64>("SELECT coalesce(max(occurrences), 0) FROM whizbang_operator.findings").await < 5 {
+    while db
+        .scalar::<i64>("SELECT coalesce(max(occurrences), 0) FROM whizbang_operator.findings")
+        .await
+        < 5
+    {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     let second = at(&every).run().expect_status(6);
-    assert!(second.stderr.contains("--skip-if-running"), "{}", second.stderr);
-    at(&[&every[..], &["--skip-if-running"]].concat()).run().expect_status(0);
-    // The lock blocks neither another invariant nor a one-off check.
-    at(&["invariant", "check", "past-cap-without-error", "--every", "100ms", "--timeout", "1s"])
+    assert!(
+        second.stderr.contains("--skip-if-running"),
+        "{}",
+        second.stderr
+    );
+    at(&[&every[..], &["--skip-if-running"]].concat())
         .run()
-        .expect_status(10);
-    at(&["invariant", "check", "double-capture"]).run().expect_status(1);
+        .expect_status(0);
+    // The lock blocks neither another invariant nor a one-off check.
+    at(&[
+        "invariant",
+        "check",
+        "past-cap-without-error",
+        "--every",
+        "100ms",
+        "--timeout",
+        "1s",
+    ])
+    .run()
+    .expect_status(10);
+    at(&["invariant", "check", "double-capture"])
+        .run()
+        .expect_status(1);
     running.signal(nix::sys::signal::Signal::SIGINT);
     assert_eq!(running.wait().status, 130);
-    at(&[&every[..], &["--timeout", "1s"]].concat()).run().expect_status(10);
+    at(&[&every[..], &["--timeout", "1s"]].concat())
+        .run()
+        .expect_status(10);
 }
 
 #[tokio::test]

@@ -8,9 +8,17 @@ use crate::support::row::Row;
 
 async fn with_a_refusal() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
-    db.insert(DeadLetter::outbox().at("-2h").error("System.TimeoutException: slow")).await;
-    let refusal = DeadLetter::outbox().at("-1h").error("Whizbang.SealedException: sealed");
-    db.insert(refusal.generation("whizbang/event-store-copy")).await;
+    db.insert(
+        DeadLetter::outbox()
+            .at("-2h")
+            .error("System.TimeoutException: slow"),
+    )
+    .await;
+    let refusal = DeadLetter::outbox()
+        .at("-1h")
+        .error("Whizbang.SealedException: sealed");
+    db.insert(refusal.generation("whizbang/event-store-copy"))
+        .await;
     db
 }
 
@@ -18,18 +26,28 @@ async fn with_a_refusal() -> TestDatabase {
 async fn promote_records_the_latest_real_build() {
     let db = with_a_refusal().await;
     let id = db.insert(Row::outbox().failed("boom")).await.to_string();
-    Whizbang::new(&db).args(["promote", &id, "--reason", "r", "--yes"]).run().expect_status(0);
-    let recorded: String =
-        db.scalar(&format!("SELECT generation FROM wh_dead_letters WHERE source_id = '{id}'")).await;
+    Whizbang::new(&db)
+        .args(["promote", &id, "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
+    let recorded: String = db
+        .scalar(&format!(
+            "SELECT generation FROM wh_dead_letters WHERE source_id = '{id}'"
+        ))
+        .await;
     assert_eq!(recorded, GENERATION);
 }
 
 #[tokio::test]
 async fn errors_are_new_only_in_a_real_build() {
     let db = with_a_refusal().await;
-    let groups = Whizbang::new(&db).args(["dlq", "groups", "-o", "json"]).run().json();
+    let groups = Whizbang::new(&db)
+        .args(["dlq", "groups", "-o", "json"])
+        .run()
+        .json();
     let groups = groups["data"].as_array().unwrap().iter();
-    let builds: Vec<_> =
-        groups.filter_map(|group| Some((group["new_in"].as_str()?, group["new"].as_bool()))).collect();
+    let builds: Vec<_> = groups
+        .filter_map(|group| Some((group["new_in"].as_str()?, group["new"].as_bool())))
+        .collect();
     assert_eq!(builds, [(GENERATION, Some(true))]);
 }

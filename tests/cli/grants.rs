@@ -74,7 +74,10 @@ fn grant(db: &TestDatabase, role: &str, more: &[&str]) {
 }
 
 fn at(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
-    Whizbang::new(db).env("WHIZBANG_DATABASE_URL", url).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", url)
+        .args(args.iter().copied())
+        .run()
 }
 
 fn act(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
@@ -83,7 +86,10 @@ fn act(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
 
 /// Cuts each line where PostgreSQL's own error text begins.
 fn without_server_errors(text: &str) -> String {
-    text.lines().filter_map(|line| line.split("permission denied").next()).collect::<Vec<_>>().join("\n")
+    text.lines()
+        .filter_map(|line| line.split("permission denied").next())
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
@@ -92,18 +98,32 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
     db.insert(Row::outbox().id(id).stream(id)).await;
     db.insert(DeadLetter::outbox().source(id).stream(id)).await;
     let read = |args: &[&str]| {
-        let args: Vec<String> = args.iter().map(|word| word.replace("ID", &id.to_string())).collect();
-        at(&db, &url, &args.iter().map(String::as_str).collect::<Vec<_>>())
+        let args: Vec<String> = args
+            .iter()
+            .map(|word| word.replace("ID", &id.to_string()))
+            .collect();
+        at(
+            &db,
+            &url,
+            &args.iter().map(String::as_str).collect::<Vec<_>>(),
+        )
     };
     for args in READS {
         let output = read(args).expect_status(9);
-        assert!(output.stderr.contains("whizbang migrate grants"), "{args:?}: {}", output.stderr);
+        assert!(
+            output.stderr.contains("whizbang migrate grants"),
+            "{args:?}: {}",
+            output.stderr
+        );
     }
     grant(&db, &role, &["--read-only"]);
     for args in READS {
         read(args).expect_status(0);
     }
-    Whizbang::new(&db).args(["park", &id.to_string(), "--yes", "--reason", "x"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["park", &id.to_string(), "--yes", "--reason", "x"])
+        .run()
+        .expect_status(0);
     read(&["audit", "show", "ID"]).expect_status(0);
     read(&["message", "show", "ID"]).expect_status(0);
 }
@@ -112,31 +132,66 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let (_, url) = granted(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
-        db.insert(table.row().failed("boom: 1").attempts(11).failures(11)).await;
-        db.insert(table.dead_letter().at("-200d").status(4).error("System.OneException: 1")).await;
+        db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
+            .await;
+        db.insert(
+            table
+                .dead_letter()
+                .at("-200d")
+                .status(4)
+                .error("System.OneException: 1"),
+        )
+        .await;
     }
-    db.insert(DeadLetter::outbox().error("System.TwoException: 2")).await;
+    db.insert(DeadLetter::outbox().error("System.TwoException: 2"))
+        .await;
     let before = db.checksum_wh_tables().await;
     let looks: [(&[&str], u64); 8] = [
         (&["replay", "--all", "--override-disposition"], 4),
         (&["dlq", "hold", "--table", "outbox", "--all"], 1),
-        (&["dlq", "hold", "--table", "outbox", "--error-contains", "Two"], 1),
+        (
+            &[
+                "dlq",
+                "hold",
+                "--table",
+                "outbox",
+                "--error-contains",
+                "Two",
+            ],
+            1,
+        ),
         (&["dlq", "sweep", "--generation", "9"], 1),
         (&["dlq", "purge", "--older-than", "90d"], 3),
         (&["park", "--min-attempts", "10"], 3),
-        (&["promote", "--table", "inbox", "--all", "--generation", "1"], 1),
+        (
+            &["promote", "--table", "inbox", "--all", "--generation", "1"],
+            1,
+        ),
         (&["retry", "--error-contains", "nowhere"], 0),
     ];
     for (words, count) in looks {
         let fixed = ["--dry-run", "--reason", "r", "-o", "json"];
         let seen = at(&db, &url, &[words, &fixed].concat()).expect_status(0);
         assert_eq!(seen.json()["summary"]["matched"], count, "{words:?}");
-        assert_eq!(seen.json()["summary"]["digest"], serde_json::Value::Null, "{words:?}");
+        assert_eq!(
+            seen.json()["summary"]["digest"],
+            serde_json::Value::Null,
+            "{words:?}"
+        );
         screens.add_text(&words.join(" "), without_server_errors(&seen.stderr));
-        at(&db, &url, &[words, &["--dry-run", "--reason", "r", "--expect", "9"]].concat()).expect_status(6);
+        at(
+            &db,
+            &url,
+            &[words, &["--dry-run", "--reason", "r", "--expect", "9"]].concat(),
+        )
+        .expect_status(6);
     }
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn a_reader_can_change_nothing(db: TestDatabase) {
@@ -160,7 +215,11 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
     ];
     for verb in verbs {
         let output = act(&db, &url, verb).expect_status(9);
-        assert!(output.stderr.contains("whizbang migrate grants"), "{verb:?}: {}", output.stderr);
+        assert!(
+            output.stderr.contains("whizbang migrate grants"),
+            "{verb:?}: {}",
+            output.stderr
+        );
         let output = act(&db, &url, &[verb, &["--dry-run"]].concat()).expect_status(0);
         screens.add_text(&verb.join(" "), without_server_errors(&output.stderr));
     }
@@ -176,7 +235,11 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
             "SET ROLE {role}; INSERT INTO whizbang_operator.audit VALUES (9, now(), gen_random_uuid(), '', '', '')"
         ),
     );
-    assert!(forged.status != 0 && forged.stderr.contains("permission denied"), "{}", forged.stderr);
+    assert!(
+        forged.status != 0 && forged.stderr.contains("permission denied"),
+        "{}",
+        forged.stderr
+    );
 }
 
 async fn a_role_with_the_grants_of_0_1_0_acts_as_before(db: TestDatabase) {
@@ -190,7 +253,8 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let (role, url) = granted_by_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let deploy = template::upgrade(Shape::D, Shape::Complete);
-    db.execute(&format!("SET search_path = {SCHEMA}; {deploy}")).await;
+    db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
+        .await;
     let before = db.checksum_wh_tables().await;
     let words = ["replay", "--assume-own", "--allow-out-of-order", &letter];
     let refused = act(&db, &url, &words).expect_status(9);
@@ -198,7 +262,10 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
     // The suggested grants are enough.
-    let told = refused.stderr.split('`').filter(|word| word.starts_with("GRANT "));
+    let told = refused
+        .stderr
+        .split('`')
+        .filter(|word| word.starts_with("GRANT "));
     psql(&db, &told.collect::<Vec<_>>().join("\n")).expect_status(0);
     act(&db, &url, &words).expect_status(0);
     assert!(refused.stderr.contains(&role));
@@ -218,7 +285,11 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     for table in WorkTable::ALL {
         let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
         db.insert(Row::stored_event(stream, 1).id(event)).await;
-        let row = table.row().stream(stream).event(event).leased_by(gone, "-1m");
+        let row = table
+            .row()
+            .stream(stream)
+            .event(event)
+            .leased_by(gone, "-1m");
         let id = db.insert(row).await.to_string();
         let mut verbs: &[&[&str]] = &[
             &["release"],
@@ -241,14 +312,21 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         for verb in verbs {
             act(db, url, &[*verb, &[&*id, "--dry-run"]].concat()).expect_status(0);
             let output = act(db, url, &[*verb, &[&*id]].concat());
-            assert_eq!(output.status, 0, "{verb:?} on {table:?}: {}{}", output.stdout, output.stderr);
+            assert_eq!(
+                output.status, 0,
+                "{verb:?} on {table:?}: {}{}",
+                output.stdout, output.stderr
+            );
         }
     }
     if db.era() >= Era::D {
         let id = db.insert(Row::inbox().without_state()).await;
         act(db, url, &["retry", &id.to_string()]).expect_status(0);
-        let states: i64 =
-            db.scalar(&format!("SELECT count(*) FROM wh_inbox_state WHERE message_id = '{id}'")).await;
+        let states: i64 = db
+            .scalar(&format!(
+                "SELECT count(*) FROM wh_inbox_state WHERE message_id = '{id}'"
+            ))
+            .await;
         assert_eq!(states, 1);
     }
 }
@@ -258,15 +336,32 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
         db.insert(Row::stored_event(stream, 1).id(event)).await;
-        let id = db.insert(table.row().stream(stream).event(event)).await.to_string();
+        let id = db
+            .insert(table.row().stream(stream).event(event))
+            .await
+            .to_string();
         act(&db, &url, &["promote", "--generation", "v1", &id]).expect_status(0);
-        act(&db, &url, &["replay", "--assume-own", "--allow-out-of-order", &id]).expect_status(0);
+        act(
+            &db,
+            &url,
+            &["replay", "--assume-own", "--allow-out-of-order", &id],
+        )
+        .expect_status(0);
     }
     // A role that was made for an older release of the service, which lacked the function.
-    db.execute(&format!("REVOKE EXECUTE ON FUNCTION wh_recover_dead_letter FROM {role}")).await;
+    db.execute(&format!(
+        "REVOKE EXECUTE ON FUNCTION wh_recover_dead_letter FROM {role}"
+    ))
+    .await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
-    let words = ["replay", "--assume-own", "--allow-out-of-order", "--allow-lossy", &letter];
+    let words = [
+        "replay",
+        "--assume-own",
+        "--allow-out-of-order",
+        "--allow-lossy",
+        &letter,
+    ];
     let refused = act(&db, &url, &words).expect_status(9);
     let missing = format!("GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_recover_dead_letter(");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
@@ -276,18 +371,29 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
 #[tokio::test]
 async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = paid("PAID").await;
-    let (to_complete, to_sweep) = (captured(&db, 2, "WAITING").await, captured(&db, 3, "PAID").await);
-    db.insert(Row::outbox().stream(to_undo.parse().unwrap())).await;
+    let (to_complete, to_sweep) = (
+        captured(&db, 2, "WAITING").await,
+        captured(&db, 3, "PAID").await,
+    );
+    db.insert(Row::outbox().stream(to_undo.parse().unwrap()))
+        .await;
     let url = db.operator_url();
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let act = |url: &str, args: &[&str]| {
-        let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", url).config(&config);
-        program.args(args.iter().copied()).args(["--reason", "x", "--yes"]).run()
+        let program = Whizbang::new(&db)
+            .env("WHIZBANG_DATABASE_URL", url)
+            .config(&config);
+        program
+            .args(args.iter().copied())
+            .args(["--reason", "x", "--yes"])
+            .run()
     };
     act(&url, &["saga", "compensate", &to_undo]).expect_status(0);
     act(&url, &["saga", "complete", &to_complete]).expect_status(5);
     let planned: String = db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'complete'")
+        .scalar(
+            "SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'complete'",
+        )
         .await;
     act(&db.url(), &["operation", "approve", &planned]).expect_status(0);
     act(&url, &["operation", "apply", &planned]).expect_status(0);
@@ -314,7 +420,11 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     for verb in verbs {
         act(&db, &url, &[*verb, &["--dry-run"]].concat()).expect_status(0);
         let output = act(&db, &url, verb);
-        assert_eq!(output.status, 0, "{verb:?}: {}{}", output.stdout, output.stderr);
+        assert_eq!(
+            output.status, 0,
+            "{verb:?}: {}{}",
+            output.stdout, output.stderr
+        );
     }
     let edited = db.insert(DeadLetter::outbox()).await.to_string();
     let output = Whizbang::new(&db)
@@ -333,23 +443,49 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         .stdin("{}")
         .run();
     assert_eq!(output.status, 0, "{}{}", output.stdout, output.stderr);
-    let purged: Uuid =
-        db.scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'purge'").await;
+    let purged: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'purge'")
+        .await;
     act(&db, &url, &["dlq", "restore", &purged.to_string()]).expect_status(0);
-    db.insert(DeadLetter::outbox().message_type("Many.Placed")).await;
-    db.insert(DeadLetter::outbox().message_type("Many.Placed")).await;
-    let many = ["replay", "--type", "Many.*", "--assume-own", "--allow-lossy", "--allow-out-of-order"];
+    db.insert(DeadLetter::outbox().message_type("Many.Placed"))
+        .await;
+    db.insert(DeadLetter::outbox().message_type("Many.Placed"))
+        .await;
+    let many = [
+        "replay",
+        "--type",
+        "Many.*",
+        "--assume-own",
+        "--allow-lossy",
+        "--allow-out-of-order",
+    ];
     act(&db, &url, &[&many[..], &["--dry-run"]].concat()).expect_status(0);
     act(&db, &url, &many).expect_status(0);
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::alone().source(message).at("-2h")).await;
-    db.insert(DeadLetter::alone().source(message).at("-1h")).await;
+    db.insert(DeadLetter::alone().source(message).at("-2h"))
+        .await;
+    db.insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
     db.insert(Row::deduplication(message, 3)).await;
-    let output =
-        act(&db, &url, &["replay", &message.to_string(), "--supersede-older", "--assume-own", "--again"]);
+    let output = act(
+        &db,
+        &url,
+        &[
+            "replay",
+            &message.to_string(),
+            "--supersede-older",
+            "--assume-own",
+            "--again",
+        ],
+    );
     output.expect_status(0);
     if db.era() != Era::B && db.era() < Era::E {
         let broker = db.insert(DeadLetter::broker()).await.to_string();
-        act(&db, &url, &["replay", &broker, "--assume-own", "--allow-lossy"]).expect_status(0);
+        act(
+            &db,
+            &url,
+            &["replay", &broker, "--assume-own", "--allow-lossy"],
+        )
+        .expect_status(0);
     }
 }

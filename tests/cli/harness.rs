@@ -10,6 +10,8 @@ fn a_run_has_status_and_output() {
 
 #[test]
 fn a_run_on_a_terminal_has_an_exit_code() {
-    let terminal = Whizbang::without_database().args(["--version"]).spawn_on_terminal();
+    let terminal = Whizbang::without_database()
+        .args(["--version"])
+        .spawn_on_terminal();
     assert_eq!(terminal.finish().status, 0);
 }

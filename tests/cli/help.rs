@@ -13,25 +13,43 @@ use crate::support::screens::Screens;
 const LINES: usize = 40;
 
 fn run(args: &[&str], status: i32) -> String {
-    let output = Whizbang::without_database().args(args.iter().copied()).run().expect_status(status);
-    if status == 0 { output.stdout } else { output.stderr }
+    let output = Whizbang::without_database()
+        .args(args.iter().copied())
+        .run()
+        .expect_status(status);
+    if status == 0 {
+        output.stdout
+    } else {
+        output.stderr
+    }
 }
 
 /// Splits a line as a shell would, replacing ID with an id.
 fn words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (part, text) in line.split('\'').enumerate() {
-        let mut pieces = if part % 2 == 1 { vec![text] } else { text.split(' ').collect() }.into_iter();
+        let mut pieces = if part % 2 == 1 {
+            vec![text]
+        } else {
+            text.split(' ').collect()
+        }
+        .into_iter();
         words.last_mut().unwrap().push_str(pieces.next().unwrap());
         words.extend(pieces.map(str::to_owned));
     }
     let id = "0198c9a4-0000-7000-8000-000000000001";
-    words.into_iter().filter(|word| !word.is_empty()).map(|word| word.replace("ID", id)).collect()
+    words
+        .into_iter()
+        .filter(|word| !word.is_empty())
+        .map(|word| word.replace("ID", id))
+        .collect()
 }
 
 fn commands(above: &clap::Command, path: &str, found: &mut Vec<(String, bool)>) {
     for below in above.get_subcommands() {
-        let path = format!("{path} {}", below.get_name()).trim_start().to_owned();
+        let path = format!("{path} {}", below.get_name())
+            .trim_start()
+            .to_owned();
         commands(below, &path, found);
         found.push((path, !below.has_subcommands()));
     }
@@ -46,7 +64,12 @@ fn every_command() -> Vec<(String, bool)> {
 #[test]
 fn every_example_works_when_pasted() {
     for example in examples() {
-        assert!(example.line.starts_with(&format!("whizbang {}", example.command)), "{example:?}");
+        assert!(
+            example
+                .line
+                .starts_with(&format!("whizbang {}", example.command)),
+            "{example:?}"
+        );
         if let Err(error) = Cli::command().try_get_matches_from(words(example.line)) {
             panic!("{}: {error}", example.line);
         }
@@ -63,7 +86,10 @@ fn every_command_that_does_something_has_an_example() {
         })
         .map(|(path, _)| path)
         .collect();
-    assert!(lacking.is_empty(), "write one into src/help/examples.txt for: {lacking:?}");
+    assert!(
+        lacking.is_empty(),
+        "write one into src/help/examples.txt for: {lacking:?}"
+    );
 }
 
 #[test]
@@ -75,19 +101,37 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
         // Render in-process, because there are many pages.
         let mut page = |flag: &str| {
             let line = ["whizbang"].iter().chain(&words).chain([&flag]);
-            program.try_get_matches_from_mut(line).unwrap_err().to_string()
+            program
+                .try_get_matches_from_mut(line)
+                .unwrap_err()
+                .to_string()
         };
         let (short, long) = (page("-h"), page("--help"));
         for line in short.lines().chain(long.lines()) {
             assert!(line.chars().count() <= 80, "{path}: {line}");
         }
-        assert!(short.lines().count() <= LINES, "{path}: {}\n{short}", short.lines().count());
-        let command = words.iter().fold(&root, |above, word| above.find_subcommand(word).unwrap());
-        for flag in command.get_arguments().filter(|flag| !flag.is_global_set() && !flag.is_hide_set()) {
-            let Some(name) = flag.get_long().filter(|name| !["help", "version"].contains(name)) else {
+        assert!(
+            short.lines().count() <= LINES,
+            "{path}: {}\n{short}",
+            short.lines().count()
+        );
+        let command = words
+            .iter()
+            .fold(&root, |above, word| above.find_subcommand(word).unwrap());
+        for flag in command
+            .get_arguments()
+            .filter(|flag| !flag.is_global_set() && !flag.is_hide_set())
+        {
+            let Some(name) = flag
+                .get_long()
+                .filter(|name| !["help", "version"].contains(name))
+            else {
                 continue;
             };
-            assert!(long.contains(&format!("--{name}")), "{path} does not tell of --{name}");
+            assert!(
+                long.contains(&format!("--{name}")),
+                "{path} does not tell of --{name}"
+            );
         }
         assert!(
             !long.contains("--connect-timeout"),
@@ -100,21 +144,41 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
 fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
     let first = run(&["--help"], 0);
     assert_eq!(run(&["help"], 0), first);
-    for word in ["stream blocked", "replay", "undo", "whizbang help all", "--database-url", "--output"] {
+    for word in [
+        "stream blocked",
+        "replay",
+        "undo",
+        "whizbang help all",
+        "--database-url",
+        "--output",
+    ] {
         assert!(first.contains(word), "{word}: {first}");
     }
     assert!(!first.contains("reconcile"), "{first}");
-    assert!(first.lines().chain(run(&["-h"], 0).lines()).all(|line| line.chars().count() <= 80), "{first}");
+    assert!(
+        first
+            .lines()
+            .chain(run(&["-h"], 0).lines())
+            .all(|line| line.chars().count() <= 80),
+        "{first}"
+    );
     let all = run(&["help", "all"], 0);
     for command in Cli::command().get_subcommands() {
-        assert!(all.contains(&format!("  {} ", command.get_name())), "{}: {all}", command.get_name());
+        assert!(
+            all.contains(&format!("  {} ", command.get_name())),
+            "{}: {all}",
+            command.get_name()
+        );
     }
 }
 
 #[test]
 fn the_help_command_prints_the_same_page_as_the_help_flag() {
     let mut screens = Screens::new();
-    assert_eq!(run(&["help", "dlq", "list"], 0), run(&["dlq", "list", "--help"], 0));
+    assert_eq!(
+        run(&["help", "dlq", "list"], 0),
+        run(&["dlq", "list", "--help"], 0)
+    );
     assert_eq!(run(&["help", "stream"], 0), run(&["stream", "--help"], 0));
     screens.add_text("help dlq lost", run(&["help", "dlq", "lost"], 2));
 }

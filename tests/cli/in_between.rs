@@ -35,10 +35,19 @@ const TABLES: [(&str, &str); 12] = [
         "wh_dlq_probe_campaigns",
         "fingerprint text, generation text, started_at timestamptz, probe_ids uuid[], verdict int, probes_succeeded int, probes_failed int, verdict_at timestamptz, wave int, wave_started_at timestamptz",
     ),
-    ("wh_event_body", "event_id uuid PRIMARY KEY, event_data jsonb, metadata jsonb"),
-    ("wh_instance_evictions", "instance_id uuid, evicted_at timestamptz"),
+    (
+        "wh_event_body",
+        "event_id uuid PRIMARY KEY, event_data jsonb, metadata jsonb",
+    ),
+    (
+        "wh_instance_evictions",
+        "instance_id uuid, evicted_at timestamptz",
+    ),
     ("wh_message_associations", "association_type text"),
-    ("wh_message_deduplication", "message_id uuid PRIMARY KEY, first_seen_at timestamptz"),
+    (
+        "wh_message_deduplication",
+        "message_id uuid PRIMARY KEY, first_seen_at timestamptz",
+    ),
     ("wh_notify_state", "instance_id uuid, payload_kind text"),
     (
         "wh_receptor_processing",
@@ -48,7 +57,10 @@ const TABLES: [(&str, &str); 12] = [
     ("wh_schedules", "schedule_id uuid"),
     ("wh_settings", "setting_key text, setting_value text"),
     ("wh_stack_frames", "frame_id bigint, frame text"),
-    ("wh_stack_links", "stack_id bigint, position integer, frame_id bigint"),
+    (
+        "wh_stack_links",
+        "stack_id bigint, position integer, frame_id bigint",
+    ),
 ];
 
 /// Commands to skip: they change something, need no database, or read only our own schema.
@@ -98,7 +110,9 @@ const FAILED_CHECK: &str = "could not be checked";
 
 #[test]
 fn failed_checks_are_recognized_by_their_current_wording() {
-    assert!(include_str!("../../src/commands/doctor/finding.rs").contains(&format!("\"{FAILED_CHECK}")));
+    assert!(
+        include_str!("../../src/commands/doctor/finding.rs").contains(&format!("\"{FAILED_CHECK}"))
+    );
 }
 
 /// All read commands, without their ids.
@@ -135,11 +149,29 @@ async fn fill(db: &TestDatabase) -> Ids {
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let mut work = Vec::new();
     for table in WorkTable::ALL {
-        let row = table.row().stream(stream).attempts(12).failures(12).failed("boom").scheduled_in("4m");
-        work.push(db.insert(if table == WorkTable::Perspective { row.event(event) } else { row }).await);
+        let row = table
+            .row()
+            .stream(stream)
+            .attempts(12)
+            .failures(12)
+            .failed("boom")
+            .scheduled_in("4m");
+        work.push(
+            db.insert(if table == WorkTable::Perspective {
+                row.event(event)
+            } else {
+                row
+            })
+            .await,
+        );
     }
     let dead = db.insert(DeadLetter::outbox().stream(stream)).await;
-    Ids { stream, work, event, dead }
+    Ids {
+        stream,
+        work,
+        event,
+        dead,
+    }
 }
 
 fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
@@ -147,7 +179,12 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
         let words: Vec<String> = look.split(' ').map(str::to_owned).collect();
         let asked: Vec<String> = match look.as_str() {
             "stream blocked" | "stream show" => vec![ids.stream.to_string()],
-            "message show" | "classify" => ids.work.iter().chain([&ids.event]).map(Uuid::to_string).collect(),
+            "message show" | "classify" => ids
+                .work
+                .iter()
+                .chain([&ids.event])
+                .map(Uuid::to_string)
+                .collect(),
             "dlq show" | "find" | "message report" => vec![ids.dead.to_string()],
             "dlq diff" => vec![ids.dead.to_string(); 2],
             "dlq histogram" | "poison histogram" => vec!["--by".to_owned(), "type".to_owned()],
@@ -160,7 +197,11 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             "audit export" | "dlq export" => ("ndjson", false),
             _ => ("json", true),
         };
-        let output = Whizbang::new(db).args(words).args(asked).args(["-o", format]).run();
+        let output = Whizbang::new(db)
+            .args(words)
+            .args(asked)
+            .args(["-o", format])
+            .run();
         // The exit code of `check` is its state; 3 would mean unknown.
         let answered = match look.as_str() {
             "check" => output.status < 3,
@@ -168,15 +209,24 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             _ => output.status == 0,
         };
         assert!(answered, "{look} {state}: {output:#?}");
-        assert!(!output.stdout.contains("\"state\":\"unknown\""), "{look} {state}: {output:#?}");
+        assert!(
+            !output.stdout.contains("\"state\":\"unknown\""),
+            "{look} {state}: {output:#?}"
+        );
         if report {
             let report: Value = serde_json::from_str(&output.stdout).unwrap();
             let keys: Vec<&String> = report.as_object().unwrap().keys().collect();
-            assert_eq!(keys, ["kind", "version", "generated_at", "data", "page", "summary"], "{look}");
+            assert_eq!(
+                keys,
+                ["kind", "version", "generated_at", "data", "page", "summary"],
+                "{look}"
+            );
             assert!(report["data"].is_array(), "{look}: {report}");
             let failed = report["data"].as_array().unwrap().iter().any(|row| {
                 row["verdict"] == "unknown"
-                    || row["finding"].as_str().is_some_and(|finding| finding.starts_with(FAILED_CHECK))
+                    || row["finding"]
+                        .as_str()
+                        .is_some_and(|finding| finding.starts_with(FAILED_CHECK))
             });
             assert!(!failed, "{look} {state}: {report}");
         }
@@ -189,8 +239,10 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     assert!(looks.len() > 15, "{looks:?}");
     answers(&db, &looks, &ids, "in the era itself");
     // These look at our own schema alone.
-    let looks: Vec<String> =
-        looks.into_iter().filter(|look| !look.starts_with("audit") && look != "migrate status").collect();
+    let looks: Vec<String> = looks
+        .into_iter()
+        .filter(|look| !look.starts_with("audit") && look != "migrate status")
+        .collect();
     let schema_of = |table: &str| {
         format!(
             "SELECT coalesce((SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -220,7 +272,10 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     for (table, columns) in TABLES {
         let relation: String = db.scalar(&schema_of(table)).await;
         let (change, undo) = if relation.is_empty() {
-            (format!("CREATE TABLE orders_svc.{table} ({columns})"), format!("DROP TABLE orders_svc.{table}"))
+            (
+                format!("CREATE TABLE orders_svc.{table} ({columns})"),
+                format!("DROP TABLE orders_svc.{table}"),
+            )
         } else {
             let (schema, _) = relation.rsplit_once('.').unwrap_or(("orders_svc", table));
             (
@@ -232,5 +287,9 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         answers(&db, &looks, &ids, &format!("after {change}"));
         db.execute(&undo).await;
     }
-    assert_eq!(json!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await), json!(1), "it only looked");
+    assert_eq!(
+        json!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await),
+        json!(1),
+        "it only looked"
+    );
 }

@@ -29,21 +29,37 @@ async fn received(db: &TestDatabase) -> [Message; 3] {
 }
 
 fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words).args(["--reason", "test", "--yes"]).run()
+    Whizbang::new(db)
+        .args(words)
+        .args(["--reason", "test", "--yes"])
+        .run()
 }
 
 fn promote(db: &TestDatabase, event: &Message, flags: &[&str]) -> Output {
-    change(db, &[&["promote", &event.id.to_string(), "--generation", "g1"], flags].concat()).expect_status(0)
+    change(
+        db,
+        &[
+            &["promote", &event.id.to_string(), "--generation", "g1"],
+            flags,
+        ]
+        .concat(),
+    )
+    .expect_status(0)
 }
 
 fn report(db: &TestDatabase, words: &[&str]) -> Value {
-    Whizbang::new(db).args(words).args(["-o", "json"]).run().json()
+    Whizbang::new(db)
+        .args(words)
+        .args(["-o", "json"])
+        .run()
+        .json()
 }
 
 /// The numbers of the stored events, in the order of their versions.
 async fn stored_order(db: &TestDatabase, events: &[Message]) -> Vec<i32> {
-    let ids: Vec<uuid::Uuid> =
-        db.scalar("SELECT ARRAY(SELECT event_id FROM wh_event_store ORDER BY version)").await;
+    let ids: Vec<uuid::Uuid> = db
+        .scalar("SELECT ARRAY(SELECT event_id FROM wh_event_store ORDER BY version)")
+        .await;
     ids.iter()
         .filter_map(|id| events.iter().find(|event| event.id == *id))
         .map(|event| event.number)
@@ -53,14 +69,25 @@ async fn stored_order(db: &TestDatabase, events: &[Message]) -> Vec<i32> {
 async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatabase) {
     let mut screens = Screens::new();
     let [first, second, _] = received(&db).await;
-    db.insert(Message::new(MessageKind::Command, first.stream, 4).inbox_row()).await;
+    db.insert(Message::new(MessageKind::Command, first.stream, 4).inbox_row())
+        .await;
 
-    screens.add(&change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0));
+    screens
+        .add(&change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0));
     let (runs, links) = Worker::start(&db).await.claim_received(db.era()).await;
-    assert_eq!((runs.len(), links[0].1, links[1].1), (1, Link::Waits, Link::Waits), "only the command runs");
+    assert_eq!(
+        (runs.len(), links[0].1, links[1].1),
+        (1, Link::Waits, Link::Waits),
+        "only the command runs"
+    );
 
     let lanes = report(&db, &["stream", "blocked", &second.id.to_string()]);
-    let lane = lanes["data"].as_array().unwrap().iter().find(|lane| lane["table"] == "inbox").unwrap();
+    let lane = lanes["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|lane| lane["table"] == "inbox")
+        .unwrap();
     assert_eq!(
         json!([lane["state"], lane["message_id"], lane["followers"]]),
         json!(["blocked", first.id, 2])
@@ -73,14 +100,27 @@ async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatab
         json!(["parked", first.id, 2])
     );
 
-    let checked = Whizbang::new(&db).args(["check", "blocked-streams"]).run().expect_status(1);
+    let checked = Whizbang::new(&db)
+        .args(["check", "blocked-streams"])
+        .run()
+        .expect_status(1);
     screens.add(&checked);
 
     let entries = report(&db, &["stream", "show", &first.stream.to_string()]);
-    let states: Vec<&Value> =
-        entries["data"].as_array().unwrap().iter().map(|entry| &entry["state"]).collect();
-    assert_eq!(json!(states), json!(["parked", "blocked", "blocked", "live-lease"]));
-    screens.add_text("next", &report(&db, &["message", "show", &second.id.to_string()])["data"][0]["next"]);
+    let states: Vec<&Value> = entries["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|entry| &entry["state"])
+        .collect();
+    assert_eq!(
+        json!(states),
+        json!(["parked", "blocked", "blocked", "live-lease"])
+    );
+    screens.add_text(
+        "next",
+        &report(&db, &["message", "show", &second.id.to_string()])["data"][0]["next"],
+    );
 }
 
 async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) {
@@ -89,13 +129,21 @@ async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) 
     promote(&db, &events[0], &[]);
 
     // The replay would put it behind the two that are waiting.
-    let waiting = change(&db, &["replay", &first, "-o", "json"]).expect_status(6).json();
+    let waiting = change(&db, &["replay", &first, "-o", "json"])
+        .expect_status(6)
+        .json();
     assert_eq!(waiting["data"][0]["code"], "out-of-order");
 
     let mut worker = Worker::start(&db).await;
     worker.claim_received(db.era()).await;
-    for words in [&["undo"][..], &["replay", &first], &["dlq", "unhold", &first]] {
-        let refused = change(&db, &[words, &["-o", "json"]].concat()).expect_status(6).json();
+    for words in [
+        &["undo"][..],
+        &["replay", &first],
+        &["dlq", "unhold", &first],
+    ] {
+        let refused = change(&db, &[words, &["-o", "json"]].concat())
+            .expect_status(6)
+            .json();
         assert_eq!(refused["data"][0]["code"], "out-of-order", "{words:?}");
     }
 
@@ -138,7 +186,11 @@ async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase
 
     // The service would recover them in no particular order.
     let unheld = change(&db, &["dlq", "unhold", "--all"]).expect_status(3);
-    assert!(unheld.stdout.contains("replay --stream"), "{}", unheld.stdout);
+    assert!(
+        unheld.stdout.contains("replay --stream"),
+        "{}",
+        unheld.stdout
+    );
     change(&db, &["undo"]).expect_status(0);
 
     change(&db, &["replay", "--all"]).expect_status(0);
@@ -151,7 +203,10 @@ async fn a_stored_event_blocks_nothing(db: TestDatabase) {
     change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
 
     let stream = first.stream.to_string();
-    assert_eq!(report(&db, &["stream", "blocked", &stream])["data"][0]["state"], "stalled");
+    assert_eq!(
+        report(&db, &["stream", "blocked", &stream])["data"][0]["state"],
+        "stalled"
+    );
     let (runs, _) = Worker::start(&db).await.claim_received(db.era()).await;
     assert_eq!(runs.len(), 2);
 }
@@ -168,11 +223,24 @@ async fn an_event_that_its_stream_refused_never_ran() {
     assert_eq!(links, [(ephemeral.id, Link::Refused)]);
 
     let id = ephemeral.id.to_string();
-    screens.add(&Whizbang::new(&db).args(["message", "show", &id]).run().expect_status(0));
+    screens.add(
+        &Whizbang::new(&db)
+            .args(["message", "show", &id])
+            .run()
+            .expect_status(0),
+    );
     for words in [&["replay"][..], &["dlq", "retry-by-service"]] {
-        let report = change(&db, &[words, &[&id, "-o", "json"]].concat()).expect_status(6).json();
+        let report = change(&db, &[words, &[&id, "-o", "json"]].concat())
+            .expect_status(6)
+            .json();
         let message = report["data"][0]["message"].as_str().unwrap();
-        assert!(message.contains("never ran") && !message.contains("twice"), "{message}");
+        assert!(
+            message.contains("never ran") && !message.contains("twice"),
+            "{message}"
+        );
     }
-    assert_eq!(change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"], "refused-row-remains");
+    assert_eq!(
+        change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"],
+        "refused-row-remains"
+    );
 }

@@ -13,21 +13,39 @@ use crate::support::screens::Screens;
 async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
-    let ids =
-        [db.insert(Row::outbox()).await, db.insert(Row::outbox()).await, db.insert(Row::outbox()).await];
-    let park = |list: &str| Whizbang::new(&db).args(["park", list, "--reason", "r", "--yes", "-o", "json"]);
-    let output = park("-").stdin(format!("\"{}\"\n\nnull\n", ids[0])).run().expect_status(3);
+    let ids = [
+        db.insert(Row::outbox()).await,
+        db.insert(Row::outbox()).await,
+        db.insert(Row::outbox()).await,
+    ];
+    let park = |list: &str| {
+        Whizbang::new(&db).args(["park", list, "--reason", "r", "--yes", "-o", "json"])
+    };
+    let output = park("-")
+        .stdin(format!("\"{}\"\n\nnull\n", ids[0]))
+        .run()
+        .expect_status(3);
     screens.add_text("stderr", &output.stderr);
     assert_eq!(
-        (&output.json()["summary"]["done"], &output.json()["data"][1]["code"]),
+        (
+            &output.json()["summary"]["done"],
+            &output.json()["data"][1]["code"]
+        ),
         (&json!(1), &json!("malformed-id"))
     );
     let program = park("@ids.json");
-    std::fs::write(program.home().join("ids.json"), json!([{"message_id": ids[1]}, ids[2]]).to_string())
-        .unwrap();
+    std::fs::write(
+        program.home().join("ids.json"),
+        json!([{"message_id": ids[1]}, ids[2]]).to_string(),
+    )
+    .unwrap();
     assert_eq!(program.run().expect_status(0).json()["summary"]["done"], 2);
     let missing = park("@no/such/file").run().expect_status(2);
-    assert!(missing.stderr.contains("no/such/file"), "{}", missing.stderr);
+    assert!(
+        missing.stderr.contains("no/such/file"),
+        "{}",
+        missing.stderr
+    );
 }
 
 #[tokio::test]
@@ -41,6 +59,13 @@ async fn a_spreadsheet_gets_no_formula_from_an_error_text_unless_it_is_asked_for
     };
     assert_eq!(list(&[]), format!("error\r\n'{formula}\r\n"));
     assert_eq!(list(&["--exact"]), format!("error\r\n{formula}\r\n"));
-    let export = Whizbang::new(&db).args(["dlq", "export", "-o", "csv"]).run().expect_status(0);
-    assert!(export.stdout.contains(&format!(",{formula},")), "{}", export.stdout);
+    let export = Whizbang::new(&db)
+        .args(["dlq", "export", "-o", "csv"])
+        .run()
+        .expect_status(0);
+    assert!(
+        export.stdout.contains(&format!(",{formula},")),
+        "{}",
+        export.stdout
+    );
 }

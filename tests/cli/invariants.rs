@@ -33,13 +33,20 @@ fn whizbang(db: &TestDatabase, invariants: &str) -> Whizbang {
 
 fn check(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["invariant", "check", "--no-record", "-o", "json"];
-    Whizbang::new(db).args(fixed).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(fixed)
+        .args(args.iter().copied())
+        .run()
 }
 
 /// The line of one invariant.
 fn line(report: &Value, name: &str) -> Value {
     let lines = report["data"].as_array().unwrap();
-    lines.iter().find(|line| line["invariant"] == name).unwrap_or_else(|| panic!("{name}: {report}")).clone()
+    lines
+        .iter()
+        .find(|line| line["invariant"] == name)
+        .unwrap_or_else(|| panic!("{name}: {report}"))
+        .clone()
 }
 
 /// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise 0.
@@ -74,17 +81,35 @@ async fn checkout(db: &TestDatabase) {
 
 async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
     checkout(&db).await;
-    for state in ["RUNNING", "WAITING", "COMPLETED", "FAILED", "COMPENSATING", "COMPENSATION_FAILED"] {
+    for state in [
+        "RUNNING",
+        "WAITING",
+        "COMPLETED",
+        "FAILED",
+        "COMPENSATING",
+        "COMPENSATION_FAILED",
+    ] {
         for (paid, shipped) in [(false, false), (true, false), (true, true), (false, true)] {
             db.execute(&format!(
                 "TRUNCATE {SCHEMA}.checkout; INSERT INTO {SCHEMA}.checkout VALUES ('o-1', '{state}', 12.50,
                      CASE WHEN {paid} THEN now() END, CASE WHEN {shipped} THEN now() END)"
             ))
             .await;
-            let args = ["invariant", "check", "shipped-without-paid", "--no-record", "-o", "json"];
+            let args = [
+                "invariant",
+                "check",
+                "shipped-without-paid",
+                "--no-record",
+                "-o",
+                "json",
+            ];
             let output = whizbang(&db, SHIPPED_WITHOUT_PAID).args(args).run();
             let illegal = shipped && !paid;
-            assert_eq!(output.status, i32::from(illegal), "{state} {paid} {shipped}: {output:#?}");
+            assert_eq!(
+                output.status,
+                i32::from(illegal),
+                "{state} {paid} {shipped}: {output:#?}"
+            );
             let keys = if illegal { json!(["o-1"]) } else { json!([]) };
             assert_eq!(line(&output.json(), "shipped-without-paid")["keys"], keys);
         }
@@ -99,18 +124,27 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         ("no-key", "SELECT 1 AS id"),
         ("null-key", "SELECT NULL AS key"),
         ("writes", "DELETE FROM checkout RETURNING saga_id"),
-        ("writes-inside", "WITH gone AS (DELETE FROM checkout RETURNING saga_id) SELECT saga_id FROM gone"),
+        (
+            "writes-inside",
+            "WITH gone AS (DELETE FROM checkout RETURNING saga_id) SELECT saga_id FROM gone",
+        ),
         ("two", "SELECT 1 AS key; SELECT 2 AS key"),
         ("divides", "SELECT 1 / 0 AS key"),
         ("sleeps", "SELECT pg_sleep(60)::text AS key"),
         ("escapes", "SELECT 1 AS key) AS q; COMMIT; SELECT (1"),
-        ("ends-its-session", "SELECT pg_terminate_backend(pg_backend_pid())::text AS key"),
+        (
+            "ends-its-session",
+            "SELECT pg_terminate_backend(pg_backend_pid())::text AS key",
+        ),
     ];
     let sections = bad.iter().map(|(name, query)| {
         format!("[[invariant]]\nname = '{name}'\nquery = '{query}'\ntimeout = '300ms'\n")
     });
     let config: String = sections.chain([SHIPPED_WITHOUT_PAID.to_owned()]).collect();
-    db.execute(&format!("INSERT INTO {SCHEMA}.checkout VALUES ('o-1', 'RUNNING', 1, now(), now())")).await;
+    db.execute(&format!(
+        "INSERT INTO {SCHEMA}.checkout VALUES ('o-1', 'RUNNING', 1, now(), now())"
+    ))
+    .await;
     let args = ["invariant", "check", "-o", "json"];
     let output = whizbang(&db, &config).args(args).run();
     assert_eq!(output.status, 3, "{output:#?}");
@@ -118,27 +152,45 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     for (name, _) in bad {
         let line = line(&report, name);
         assert_eq!(line["verdict"], "unknown", "{line}");
-        assert!(line["error"].as_str().is_some_and(|error| error.len() > 10), "{line}");
+        assert!(
+            line["error"].as_str().is_some_and(|error| error.len() > 10),
+            "{line}"
+        );
         assert_eq!(line["violations"], Value::Null);
     }
     assert_eq!(line(&report, "shipped-without-paid")["verdict"], "holds");
     assert_eq!(report["summary"]["unknown"], bad.len());
-    assert_eq!(db.scalar::<i64>(&format!("SELECT count(*) FROM {SCHEMA}.checkout")).await, 1);
-    let list = whizbang(&db, &config).args(["invariant", "list", "-o", "json"]).run().expect_status(0).json();
+    assert_eq!(
+        db.scalar::<i64>(&format!("SELECT count(*) FROM {SCHEMA}.checkout"))
+            .await,
+        1
+    );
+    let list = whizbang(&db, &config)
+        .args(["invariant", "list", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(line(&list, "sleeps")["verdict"], "unknown");
     assert_eq!(line(&list, "shipped-without-paid")["verdict"], "holds");
     // A violation outranks an unknown result.
-    db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL")).await;
+    db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL"))
+        .await;
     whizbang(&db, &config).args(args).run().expect_status(1);
 }
 
 #[tokio::test]
 async fn long_query_output_is_truncated() {
     let db = TestDatabase::new(Era::C).await;
-    let long = "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
-    let output = whizbang(&db, long).args(["invariant", "check", "long"]).run().expect_status(1);
+    let long =
+        "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
+    let output = whizbang(&db, long)
+        .args(["invariant", "check", "long"])
+        .run()
+        .expect_status(1);
     assert!(output.stdout.len() < 10_000);
-    let kept: i32 = db.scalar("SELECT length(details::text) FROM whizbang_operator.findings").await;
+    let kept: i32 = db
+        .scalar("SELECT length(details::text) FROM whizbang_operator.findings")
+        .await;
     assert!(kept < 10_000, "{kept}");
 }
 
@@ -149,19 +201,38 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = || {
             let row = table.row().stream(stream).at("-2h");
-            if table == WorkTable::Perspective { row.event(event) } else { row }
+            if table == WorkTable::Perspective {
+                row.event(event)
+            } else {
+                row
+            }
         };
-        let other =
-            |name: &str| if table == WorkTable::Perspective { row().perspective(name) } else { row() };
+        let other = |name: &str| {
+            if table == WorkTable::Perspective {
+                row().perspective(name)
+            } else {
+                row()
+            }
+        };
         db.insert(row()).await;
-        db.insert(other("B").leased_by(live, "4m").attempts(3)).await;
-        db.insert(other("C").failed("boom").attempts(12).failures(12).scheduled_in("4m")).await;
-        db.insert(other("D").attempts(10).leased_by(live, "4m")).await;
+        db.insert(other("B").leased_by(live, "4m").attempts(3))
+            .await;
+        db.insert(
+            other("C")
+                .failed("boom")
+                .attempts(12)
+                .failures(12)
+                .scheduled_in("4m"),
+        )
+        .await;
+        db.insert(other("D").attempts(10).leased_by(live, "4m"))
+            .await;
         db.insert(table.dead_letter()).await;
         db.insert(table.dead_letter().status(4)).await;
     }
     // The service takes over a recently expired lease by itself.
-    db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m")).await;
+    db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m"))
+        .await;
     let output = check(&db, &[]);
     assert_eq!(output.status, 0, "{output:#?}");
     assert_eq!(output.json()["summary"]["violated"], 0);
@@ -195,15 +266,32 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
         )
     };
     db.execute(&cursor(first, "-1m", 2)).await;
-    assert_eq!(keys(&db, name), [message.to_string()], "the cursor is behind it");
+    assert_eq!(
+        keys(&db, name),
+        [message.to_string()],
+        "the cursor is behind it"
+    );
     db.execute(&cursor(second, "-2h", 2)).await;
-    assert_eq!(keys(&db, name), [message.to_string()], "the cursor did nothing since");
+    assert_eq!(
+        keys(&db, name),
+        [message.to_string()],
+        "the cursor did nothing since"
+    );
     for (event, at, status) in [(second, "-1m", 2), (first, "-2h", 2 + 32)] {
         db.execute(&cursor(event, at, status)).await;
-        assert!(keys(&db, name).is_empty(), "it ran, or the cursor goes back for it");
+        assert!(
+            keys(&db, name).is_empty(),
+            "it ran, or the cursor goes back for it"
+        );
     }
     db.execute("DELETE FROM wh_perspective_cursors").await;
-    db.insert(Row::perspective_event().id(message).stream(stream).event(second)).await;
+    db.insert(
+        Row::perspective_event()
+            .id(message)
+            .stream(stream)
+            .event(second),
+    )
+    .await;
     assert!(keys(&db, name).is_empty(), "it waits");
     db.execute("DELETE FROM wh_perspective_events").await;
     db.insert(DeadLetter::perspective().source(message)).await;
@@ -213,12 +301,22 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
 async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDatabase) {
     let message = Uuid::now_v7();
     let recovered = |source: Uuid| {
-        DeadLetter::inbox().source(source).at("-3h").status(3).column("recovered_at", time("-1h"))
+        DeadLetter::inbox()
+            .source(source)
+            .at("-3h")
+            .status(3)
+            .column("recovered_at", time("-1h"))
     };
     db.insert(recovered(message)).await;
     let name = "recovered-but-nowhere";
-    assert!(keys(&db, name).is_empty(), "a row that ran is gone too, and nothing tells who handles what");
-    if !db.scalar::<bool>("SELECT to_regclass('wh_message_associations') IS NOT NULL").await {
+    assert!(
+        keys(&db, name).is_empty(),
+        "a row that ran is gone too, and nothing tells who handles what"
+    );
+    if !db
+        .scalar::<bool>("SELECT to_regclass('wh_message_associations') IS NOT NULL")
+        .await
+    {
         return;
     }
     let columns: String = db
@@ -243,12 +341,17 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
             values.join(", ")
         )
     };
-    db.execute(&associate("Shop.Other").replace("'receptor'", "'perspective'")).await;
+    db.execute(&associate("Shop.Other").replace("'receptor'", "'perspective'"))
+        .await;
     assert!(keys(&db, name).is_empty(), "perspectives are no receptors");
     db.execute(&associate("Shop.Other")).await;
     assert_eq!(keys(&db, name), [message.to_string()]);
-    db.execute(&associate(crate::support::data::MESSAGE_TYPE)).await;
-    assert!(keys(&db, name).is_empty(), "somebody handles it: it may have run");
+    db.execute(&associate(crate::support::data::MESSAGE_TYPE))
+        .await;
+    assert!(
+        keys(&db, name).is_empty(),
+        "somebody handles it: it may have run"
+    );
     db.execute(&associate("Shop.Other")).await;
     db.insert(Row::inbox().id(message)).await;
     assert!(keys(&db, name).is_empty(), "it waits");
@@ -259,7 +362,10 @@ async fn a_dead_letter_in_two_places_is_found() {
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
         let output = check(&db, &["dead-letter-in-two-places"]);
-        assert_eq!(line(&output.json(), "dead-letter-in-two-places")["verdict"], "not-applicable");
+        assert_eq!(
+            line(&output.json(), "dead-letter-in-two-places")["verdict"],
+            "not-applicable"
+        );
         db.execute(&format!(
             "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters INCLUDING ALL)"
         ))
@@ -278,7 +384,10 @@ async fn a_dead_letter_in_two_places_is_found() {
             ))
             .await;
         }
-        assert!(keys(&db, "dead-letter-in-two-places").is_empty(), "it is recovered in both");
+        assert!(
+            keys(&db, "dead-letter-in-two-places").is_empty(),
+            "it is recovered in both"
+        );
     }
 }
 
@@ -292,18 +401,26 @@ async fn an_inbox_row_without_a_state_row_is_found() {
 }
 
 async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
-    let (live, gone) = (db.insert(Row::live_instance()).await, db.insert(Row::gone_instance()).await);
+    let (live, gone) = (
+        db.insert(Row::live_instance()).await,
+        db.insert(Row::gone_instance()).await,
+    );
     let mut expected = Vec::new();
     for table in WorkTable::ALL {
         db.insert(table.row().leased_by(live, "4m")).await;
         db.insert(table.row().leased_by(live, "-1h")).await;
         db.insert(table.row().leased_by(gone, "-1m")).await;
         if table != WorkTable::Perspective {
-            db.insert(table.row().leased_by(gone, "4m").processed("-1m")).await;
+            db.insert(table.row().leased_by(gone, "4m").processed("-1m"))
+                .await;
         }
         assert_eq!(keys(&db, "lease-of-gone-instance").len(), expected.len());
         for (instance, until) in [(gone, "4m"), (Uuid::now_v7(), "4m"), (gone, "-11m")] {
-            expected.push(db.insert(table.row().leased_by(instance, until)).await.to_string());
+            expected.push(
+                db.insert(table.row().leased_by(instance, until))
+                    .await
+                    .to_string(),
+            );
         }
     }
     expected.sort();
@@ -313,13 +430,28 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
 async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    db.insert(Row::perspective_event().stream(stream).event(event).at("-1h")).await;
+    db.insert(
+        Row::perspective_event()
+            .stream(stream)
+            .event(event)
+            .at("-1h"),
+    )
+    .await;
     db.insert(Row::perspective_event().at("-1m")).await;
-    db.insert(Row::perspective_event().at("-1h").perspective("__collective__")).await;
-    db.insert(Row::perspective_event().at("-1h").processed("-1m")).await;
+    db.insert(
+        Row::perspective_event()
+            .at("-1h")
+            .perspective("__collective__"),
+    )
+    .await;
+    db.insert(Row::perspective_event().at("-1h").processed("-1m"))
+        .await;
     assert!(keys(&db, "perspective-event-without-event").is_empty());
     let orphan = db.insert(Row::perspective_event().at("-1h")).await;
-    assert_eq!(keys(&db, "perspective-event-without-event"), [orphan.to_string()]);
+    assert_eq!(
+        keys(&db, "perspective-event-without-event"),
+        [orphan.to_string()]
+    );
 }
 
 async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
@@ -327,15 +459,22 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = db.insert(table.row()).await.to_string();
         let other = db.insert(table.row().scheduled_in("-1h")).await.to_string();
-        let park = ["park", &row, &other, "--until", "+1h", "--yes", "--reason", "r"];
+        let park = [
+            "park", &row, &other, "--until", "+1h", "--yes", "--reason", "r",
+        ];
         Whizbang::new(&db).args(park).run().expect_status(0);
         assert!(keys(&db, name).is_empty(), "its time has not come");
         // An hour passes.
         let mine = |table: &str, key: &str| {
-            format!("UPDATE {table} SET scheduled_for = scheduled_for - interval '2h' WHERE {key} = '{row}'")
+            format!(
+                "UPDATE {table} SET scheduled_for = scheduled_for - interval '2h' WHERE {key} = '{row}'"
+            )
         };
-        let state =
-            if db.era() >= Era::D && table == WorkTable::Inbox { "wh_inbox_state" } else { table.name() };
+        let state = if db.era() >= Era::D && table == WorkTable::Inbox {
+            "wh_inbox_state"
+        } else {
+            table.name()
+        };
         db.execute(&mine(state, table.key())).await;
         db.execute(&format!(
             "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
@@ -345,8 +484,11 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         ))
         .await;
         assert_eq!(keys(&db, name), std::slice::from_ref(&row), "{state}");
-        db.execute(&format!("UPDATE {state} SET attempts = attempts + 1 WHERE {} = '{row}'", table.key()))
-            .await;
+        db.execute(&format!(
+            "UPDATE {state} SET attempts = attempts + 1 WHERE {} = '{row}'",
+            table.key()
+        ))
+        .await;
         assert!(keys(&db, name).is_empty(), "an instance claimed it since");
     }
 }
@@ -358,8 +500,10 @@ async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
     db.insert(letter()).await;
     db.insert(letter().status(4)).await;
     db.insert(letter().column("operator_disposition", 3)).await;
-    db.insert(letter().status(2).column("operator_disposition", 2)).await;
-    db.insert(letter().status(3).column("recovered_at", time("-1h"))).await;
+    db.insert(letter().status(2).column("operator_disposition", 2))
+        .await;
+    db.insert(letter().status(3).column("recovered_at", time("-1h")))
+        .await;
     db.insert(DeadLetter::inbox().source(message)).await;
     assert!(keys(&db, name).is_empty());
     db.insert(letter().status(2)).await;
@@ -386,11 +530,20 @@ async fn a_stream_that_an_at_most_once_row_blocks_for_ever_is_found(db: TestData
     let name = "stream-blocked-for-ever";
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
-    db.insert(Row::outbox().occurrence_of(schedule, 0).parked()).await;
-    db.insert(Row::outbox().occurrence_of(schedule, 1).parked().processed("-1m")).await;
+    db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
+        .await;
+    db.insert(
+        Row::outbox()
+            .occurrence_of(schedule, 1)
+            .parked()
+            .processed("-1m"),
+    )
+    .await;
     db.insert(Row::outbox().parked()).await;
     assert!(keys(&db, name).is_empty());
-    let row = db.insert(Row::outbox().occurrence_of(schedule, 1).parked()).await;
+    let row = db
+        .insert(Row::outbox().occurrence_of(schedule, 1).parked())
+        .await;
     assert_eq!(keys(&db, name), [row.to_string()]);
 }
 
@@ -405,7 +558,10 @@ async fn unread_violations_do_not_count_as_gone() {
     )
     .await;
     let output = check(&db, &["stream-blocked-for-ever"]);
-    assert_eq!(line(&output.json(), "stream-blocked-for-ever")["complete"], false);
+    assert_eq!(
+        line(&output.json(), "stream-blocked-for-ever")["complete"],
+        false
+    );
 }
 
 #[tokio::test]
@@ -425,11 +581,14 @@ async fn a_short_retention_makes_no_fresh_row_a_violation() {
 async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
     let name = "inbox-about-to-be-deleted";
     db.insert(Row::inbox().at("-5days")).await;
-    db.insert(Row::inbox().at("-8days").leased_by(Uuid::now_v7(), "4m")).await;
+    db.insert(Row::inbox().at("-8days").leased_by(Uuid::now_v7(), "4m"))
+        .await;
     db.insert(Row::inbox().at("-8days").processed("-1m")).await;
     assert!(keys(&db, name).is_empty());
     let mut late = vec![
-        db.insert(Row::inbox().at("-6days 1h").failed("boom").parked()).await.to_string(),
+        db.insert(Row::inbox().at("-6days 1h").failed("boom").parked())
+            .await
+            .to_string(),
         db.insert(Row::inbox().at("-8days")).await.to_string(),
     ];
     late.sort();
@@ -466,8 +625,10 @@ async fn an_era_without_dead_letters_is_checked_for_the_rest() {
 async fn an_unknown_name_lists_the_valid_ones() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let output =
-        whizbang(&db, SHIPPED_WITHOUT_PAID).args(["invariant", "check", "shiped"]).run().expect_status(2);
+    let output = whizbang(&db, SHIPPED_WITHOUT_PAID)
+        .args(["invariant", "check", "shiped"])
+        .run()
+        .expect_status(2);
     screens.add(&output);
 }
 
@@ -483,7 +644,11 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
     );
     let names = |args: &[&str]| {
         let program = Whizbang::new(&db).config(&config);
-        let program = if args.is_empty() { program } else { program.without_env("WHIZBANG_DATABASE_URL") };
+        let program = if args.is_empty() {
+            program
+        } else {
+            program.without_env("WHIZBANG_DATABASE_URL")
+        };
         let output = program
             .args(["invariant", "list", "-o", "ids"])
             .args(args.iter().copied())
@@ -501,7 +666,9 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
 async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let output =
-        whizbang(&db, "[[invariant]]\nname = 'x'").args(["invariant", "check"]).run().expect_status(78);
+    let output = whizbang(&db, "[[invariant]]\nname = 'x'")
+        .args(["invariant", "check"])
+        .run()
+        .expect_status(78);
     screens.add(&output);
 }

@@ -10,7 +10,10 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era!(verdicts_are_the_same_in_lists_changes_and_explanations, errors_that_repeat_are_found_by_type);
+on_every_era!(
+    verdicts_are_the_same_in_lists_changes_and_explanations,
+    errors_that_repeat_are_found_by_type
+);
 
 const CONFIG: &str = r#"
 [[classify]]
@@ -26,22 +29,38 @@ same_error = 9
 "#;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).config(CONFIG).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .config(CONFIG)
+        .args(args.iter().copied())
+        .run()
 }
 
 /// The given columns of a list, one line per row, sorted.
 fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
-    let report = run(db, &[args, &["-o", "json"]].concat()).expect_status(0).json();
+    let report = run(db, &[args, &["-o", "json"]].concat())
+        .expect_status(0)
+        .json();
     let line = |row: &Value| {
-        columns.iter().map(|key| row[key].as_str().unwrap_or("-")).collect::<Vec<_>>().join(" ")
+        columns
+            .iter()
+            .map(|key| row[key].as_str().unwrap_or("-"))
+            .collect::<Vec<_>>()
+            .join(" ")
     };
-    let mut lines: Vec<String> = report["data"].as_array().unwrap().iter().map(line).collect();
+    let mut lines: Vec<String> = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(line)
+        .collect();
     lines.sort();
     lines
 }
 
 fn status(code: u16) -> String {
-    format!("System.Net.Http.HttpRequestException: Response status code does not indicate success: {code}.")
+    format!(
+        "System.Net.Http.HttpRequestException: Response status code does not indicate success: {code}."
+    )
 }
 
 async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabase) {
@@ -51,11 +70,20 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
     for (name, error, verdict, rule) in [
         ("Sel.Order", status(503), "retry", "transient"),
         ("Sel.Order", status(422), "compensate", "rejected"),
-        ("Sel.Order", "System.Text.Json.JsonException: no".to_owned(), "quarantine", "unreadable"),
+        (
+            "Sel.Order",
+            "System.Text.Json.JsonException: no".to_owned(),
+            "quarantine",
+            "unreadable",
+        ),
         ("Sel.Card", status(503), "page", "card-service"),
         ("Sel.PayOut", status(504), "probe", "at-most-once"),
     ] {
-        let row = Row::outbox().message_type(name).stream(Uuid::now_v7()).attempts(2).failed(&error);
+        let row = Row::outbox()
+            .message_type(name)
+            .stream(Uuid::now_v7())
+            .attempts(2)
+            .failed(&error);
         let row = if rule == "at-most-once" {
             row.parked().occurrence_of(schedule, 1)
         } else {
@@ -63,19 +91,28 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
         };
         expected.push((db.insert(row).await.to_string(), verdict, rule));
         if db.era() != Era::A {
-            let letter = DeadLetter::outbox().message_type(name).error(&error).column("attempts_when_dlq", 2);
+            let letter = DeadLetter::outbox()
+                .message_type(name)
+                .error(&error)
+                .column("attempts_when_dlq", 2);
             let letter = match rule {
                 "at-most-once" => letter.occurrence_of(schedule, 1),
                 _ => letter,
             };
             let id = db.insert(letter).await.to_string();
             assert_eq!(
-                lines(&db, &["dlq", "list", "--verdict", verdict], &["dead_letter_id", "rule"]),
+                lines(
+                    &db,
+                    &["dlq", "list", "--verdict", verdict],
+                    &["dead_letter_id", "rule"]
+                ),
                 [format!("{id} {rule}")]
             );
             let groups = lines(&db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
             assert_eq!(groups, [verdict]);
-            let explained = run(&db, &["classify", &id, "-o", "json"]).expect_status(0).json();
+            let explained = run(&db, &["classify", &id, "-o", "json"])
+                .expect_status(0)
+                .json();
             assert_eq!(explained["data"][0]["rule"], rule);
         }
     }
@@ -83,17 +120,49 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
         let one = [format!("{id} {rule}")];
         let columns = ["message_id", "rule"];
         assert_eq!(
-            lines(&db, &["poison", "list", "--min-attempts", "0", "--verdict", verdict], &columns),
+            lines(
+                &db,
+                &[
+                    "poison",
+                    "list",
+                    "--min-attempts",
+                    "0",
+                    "--verdict",
+                    verdict
+                ],
+                &columns
+            ),
             one
         );
-        assert_eq!(lines(&db, &["stream", "blocked", "--verdict", verdict], &columns), one);
-        let explained = run(&db, &["classify", id, "-o", "json"]).expect_status(0).json();
         assert_eq!(
-            (&explained["data"][0]["verdict"], &explained["data"][0]["rule"]),
+            lines(&db, &["stream", "blocked", "--verdict", verdict], &columns),
+            one
+        );
+        let explained = run(&db, &["classify", id, "-o", "json"])
+            .expect_status(0)
+            .json();
+        assert_eq!(
+            (
+                &explained["data"][0]["verdict"],
+                &explained["data"][0]["rule"]
+            ),
             (&(*verdict).into(), &(*rule).into())
         );
-        let plan = ["promote", "--verdict", verdict, "--reason", "r", "--dry-run", "-o", "json"];
-        assert_eq!(run(&db, &plan).expect_status(0).json()["summary"]["matched"], 1, "{verdict}");
+        let plan = [
+            "promote",
+            "--verdict",
+            verdict,
+            "--reason",
+            "r",
+            "--dry-run",
+            "-o",
+            "json",
+        ];
+        assert_eq!(
+            run(&db, &plan).expect_status(0).json()["summary"]["matched"],
+            1,
+            "{verdict}"
+        );
     }
 }
 
@@ -106,9 +175,17 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
             ("Sel.Patient", 8, false),
             ("Sel.Patient", 9, true),
         ] {
-            let row = table.row().attempts(tries).failures(tries).failed("boom").scheduled_in("1h");
-            let row =
-                if table == WorkTable::Perspective { row.perspective(name) } else { row.message_type(name) };
+            let row = table
+                .row()
+                .attempts(tries)
+                .failures(tries)
+                .failed("boom")
+                .scheduled_in("1h");
+            let row = if table == WorkTable::Perspective {
+                row.perspective(name)
+            } else {
+                row.message_type(name)
+            };
             let id = db.insert(row).await.to_string();
             if repeats {
                 often.push(id);
@@ -118,24 +195,47 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
         db.insert(table.row().attempts(20).failures(20)).await;
     }
     often.sort();
-    assert_eq!(lines(&db, &["poison", "list", "--by-signature"], &["message_id"]), often);
+    assert_eq!(
+        lines(&db, &["poison", "list", "--by-signature"], &["message_id"]),
+        often
+    );
 }
 
 #[tokio::test]
 async fn rare_matches_are_found_in_few_queries() {
     let db = TestDatabase::new(Era::C).await;
-    let rare = db.insert(Row::outbox().attempts(1).failed(&status(422)).scheduled_in("1h")).await.to_string();
+    let rare = db
+        .insert(
+            Row::outbox()
+                .attempts(1)
+                .failed(&status(422))
+                .scheduled_in("1h"),
+        )
+        .await
+        .to_string();
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, attempts, error, created_at)
          SELECT gen_random_uuid(), 'Sel.Order', '{}', '{}', g % 3, CASE WHEN g % 3 > 0 THEN 'boom' END, now()
          FROM generate_series(1, 6000) AS g",
     )
     .await;
-    for (filter, found) in
-        [(&["--verdict", "compensate", "--min-attempts", "0"][..], vec![rare]), (&["--by-signature"], vec![])]
-    {
-        let output = run(&db, &[&["poison", "list", "-v", "-o", "ids"], filter].concat()).expect_status(0);
-        assert_eq!(output.stdout.lines().collect::<Vec<_>>(), found, "{filter:?}");
+    for (filter, found) in [
+        (
+            &["--verdict", "compensate", "--min-attempts", "0"][..],
+            vec![rare],
+        ),
+        (&["--by-signature"], vec![]),
+    ] {
+        let output = run(
+            &db,
+            &[&["poison", "list", "-v", "-o", "ids"], filter].concat(),
+        )
+        .expect_status(0);
+        assert_eq!(
+            output.stdout.lines().collect::<Vec<_>>(),
+            found,
+            "{filter:?}"
+        );
         let looks = output.stderr.matches("list the poison candidates").count();
         assert!((1..=10).contains(&looks), "{filter:?}: {looks} looks");
     }
@@ -145,7 +245,9 @@ async fn rare_matches_are_found_in_few_queries() {
 async fn without_its_rules_nothing_is_judged() {
     let db = TestDatabase::new(Era::C).await;
     let broken = |args: &[&str]| {
-        let whizbang = Whizbang::new(&db).config("[[classify]]\nname = \"x\"\n").args(args.iter().copied());
+        let whizbang = Whizbang::new(&db)
+            .config("[[classify]]\nname = \"x\"\n")
+            .args(args.iter().copied());
         whizbang.stdin("boom").run()
     };
     for args in [

@@ -10,7 +10,10 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
 
-on_every_era!(a_report_says_once_what_it_left_out, a_search_stops_at_the_end_of_its_part);
+on_every_era!(
+    a_report_says_once_what_it_left_out,
+    a_search_stops_at_the_end_of_its_part
+);
 
 /// The flag that the warning about a partial read suggests.
 const WARNING: &str = "`--thorough`";
@@ -19,11 +22,21 @@ const WARNING: &str = "`--thorough`";
 async fn fill(db: &TestDatabase) {
     db.insert(Row::live_instance()).await;
     for stream in 1..=24 {
-        db.insert(Row::outbox().stream(Uuid::from_u128(stream)).attempts(12).failed("no broker").parked())
+        db.insert(
+            Row::outbox()
+                .stream(Uuid::from_u128(stream))
+                .attempts(12)
+                .failed("no broker")
+                .parked(),
+        )
+        .await;
+        db.insert(DeadLetter::outbox().column("recovery_status", 0))
             .await;
-        db.insert(DeadLetter::outbox().column("recovery_status", 0)).await;
     }
-    db.execute("UPDATE pg_class SET reltuples = 1e7 WHERE relname IN ('wh_outbox', 'wh_dead_letters')").await;
+    db.execute(
+        "UPDATE pg_class SET reltuples = 1e7 WHERE relname IN ('wh_outbox', 'wh_dead_letters')",
+    )
+    .await;
 }
 
 async fn filled() -> TestDatabase {
@@ -33,7 +46,10 @@ async fn filled() -> TestDatabase {
 }
 
 fn run(db: &TestDatabase, line: &str) -> Output {
-    Whizbang::new(db).env("WHIZBANG_QUICK_ROWS", "20").args(line.split(' ')).run()
+    Whizbang::new(db)
+        .env("WHIZBANG_QUICK_ROWS", "20")
+        .args(line.split(' '))
+        .run()
 }
 
 async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
@@ -49,23 +65,37 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
         "stream blocked",
         "backlog",
     ] {
-        for (flags, warnings) in
-            [("", 1), (" --thorough", 0), (" -o json", 0), (" --fail-if-empty --quick", 0)]
-        {
+        for (flags, warnings) in [
+            ("", 1),
+            (" --thorough", 0),
+            (" -o json", 0),
+            (" --fail-if-empty --quick", 0),
+        ] {
             let notes = run(&db, &format!("{line}{flags}")).expect_status(0).stderr;
-            assert_eq!(notes.matches(WARNING).count(), warnings, "{line}{flags}: {notes}");
+            assert_eq!(
+                notes.matches(WARNING).count(),
+                warnings,
+                "{line}{flags}: {notes}"
+            );
         }
     }
 }
 
 async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     fill(&db).await;
-    db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'").await;
+    db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")
+        .await;
     let list = |line: String| {
         let output = run(&db, &format!("{line} -o ids")).expect_status(0);
-        (output.stdout.lines().map(str::to_owned).collect::<Vec<_>>(), output.stderr.contains(WARNING))
+        (
+            output.stdout.lines().map(str::to_owned).collect::<Vec<_>>(),
+            output.stderr.contains(WARNING),
+        )
     };
-    let signature = run(&db, "dlq list -o json").json()["data"][0]["signature"].as_str().unwrap().to_owned();
+    let signature = run(&db, "dlq list -o json").json()["data"][0]["signature"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     for (line, part) in [
         ("dlq list --error-contains broker", 10),
         (&format!("dlq list --signature {signature}"), 2),
@@ -74,11 +104,22 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
         for end in ["newest", "oldest"] {
             let (all, warned) = list(format!("{line} --sort {end}"));
             assert_eq!((all.len(), warned), (24, false), "{line}");
-            assert_eq!(list(format!("{line} --sort {end} --quick")), (all[..part].to_vec(), true), "{line}");
+            assert_eq!(
+                list(format!("{line} --sort {end} --quick")),
+                (all[..part].to_vec(), true),
+                "{line}"
+            );
         }
     }
-    assert!(!list("dlq list --error-contains broker --limit 3 --quick".to_owned()).1, "the page is complete");
-    assert!(run(&db, "dlq histogram --error-contains nothing").stderr.contains(WARNING));
+    assert!(
+        !list("dlq list --error-contains broker --limit 3 --quick".to_owned()).1,
+        "the page is complete"
+    );
+    assert!(
+        run(&db, "dlq histogram --error-contains nothing")
+            .stderr
+            .contains(WARNING)
+    );
 }
 
 /// Makes it take 50 ms to read the type of a dead letter, as if many rows lay between two of them.
@@ -114,7 +155,10 @@ async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let status = |depth: &str| {
         let report = run(&db, &format!("doctor {depth} -o json")).json();
         let mut findings = report["data"].as_array().unwrap().iter();
-        findings.find(|finding| finding["check"] == "outbox-grouping").unwrap()["status"].clone()
+        findings
+            .find(|finding| finding["check"] == "outbox-grouping")
+            .unwrap()["status"]
+            .clone()
     };
     assert_eq!([status("--thorough"), status("--quick")], ["ok", "note"]);
 }
@@ -122,7 +166,10 @@ async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
 #[tokio::test]
 async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     let db = filled().await;
-    assert_eq!(run(&db, "dlq groups -o json").json()["summary"]["total"], 24);
+    assert_eq!(
+        run(&db, "dlq groups -o json").json()["summary"]["total"],
+        24
+    );
     let quick = run(&db, "dlq groups -o json --quick").json();
     assert_eq!(quick["summary"]["total"], 2);
     assert!(quick["data"][0]["new"].is_null());
@@ -130,8 +177,15 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     assert!(run(&db, "stream blocked -o json --quick").json()["summary"]["left_out"].is_array());
     assert!(!run(&db, "metrics").stdout.contains(WARNING));
     assert!(run(&db, "metrics --quick").stdout.contains(WARNING));
-    run(&db, "dlq hold --all --max-items 100 --quick --reason outage --yes").expect_status(0);
-    assert_eq!(run(&db, "dlq groups --status held -o json").json()["summary"]["total"], 24);
+    run(
+        &db,
+        "dlq hold --all --max-items 100 --quick --reason outage --yes",
+    )
+    .expect_status(0);
+    assert_eq!(
+        run(&db, "dlq groups --status held -o json").json()["summary"]["total"],
+        24
+    );
 }
 
 #[tokio::test]
@@ -165,10 +219,20 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let db = filled().await;
     screens.add(&run(&db, "dlq groups --signature 0123456789abcdef"));
     let stream = Uuid::from_u128(1);
-    let done = db.insert(Row::outbox().stream(stream).processed("-1m")).await.to_string();
+    let done = db
+        .insert(Row::outbox().stream(stream).processed("-1m"))
+        .await
+        .to_string();
     let part = run(&db, &format!("stream show {stream}")).expect_status(0);
-    assert!(!part.stdout.contains(&done) && part.stderr.contains(WARNING), "{part:?}");
-    assert!(run(&db, &format!("stream show {stream} --thorough")).stdout.contains(&done));
+    assert!(
+        !part.stdout.contains(&done) && part.stderr.contains(WARNING),
+        "{part:?}"
+    );
+    assert!(
+        run(&db, &format!("stream show {stream} --thorough"))
+            .stdout
+            .contains(&done)
+    );
 }
 
 #[tokio::test]
@@ -176,6 +240,13 @@ async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
     let db = TestDatabase::new(Era::EPlus).await;
     fill(&db).await;
     let part = run(&db, "doctor");
-    assert!(part.stderr.contains(WARNING) && !part.stdout.contains("outbox-position"), "{part:?}");
-    assert!(run(&db, "doctor --thorough").stdout.contains("outbox-position"));
+    assert!(
+        part.stderr.contains(WARNING) && !part.stdout.contains("outbox-position"),
+        "{part:?}"
+    );
+    assert!(
+        run(&db, "doctor --thorough")
+            .stdout
+            .contains("outbox-position")
+    );
 }

@@ -17,19 +17,28 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 }
 
 fn ids(db: &TestDatabase, line: &str) -> Vec<String> {
-    run(db, &format!("{line} -o ids")).expect_status(0).stdout.lines().map(str::to_owned).collect()
+    run(db, &format!("{line} -o ids"))
+        .expect_status(0)
+        .stdout
+        .lines()
+        .map(str::to_owned)
+        .collect()
 }
 
 async fn two_dead_letters() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     for id in [FIRST, SECOND] {
-        db.insert(DeadLetter::outbox().id(id.parse().unwrap())).await;
+        db.insert(DeadLetter::outbox().id(id.parse().unwrap()))
+            .await;
     }
     db
 }
 
 async fn held(db: &TestDatabase) -> Vec<Uuid> {
-    db.scalar("SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE operator_disposition = 2)").await
+    db.scalar(
+        "SELECT ARRAY(SELECT dead_letter_id FROM wh_dead_letters WHERE operator_disposition = 2)",
+    )
+    .await
 }
 
 #[tokio::test]
@@ -39,8 +48,16 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
     assert_eq!(ids(&db, "dlq show 0198C9A4-0000-7000-8000-0000b"), [SECOND]);
     run(&db, "dlq diff aaaa1111 bbbb2222").expect_status(0);
     let ambiguous = run(&db, "dlq show 0198c9a4").expect_status(2);
-    assert!(ambiguous.stderr.contains(FIRST) && ambiguous.stderr.contains(SECOND), "{}", ambiguous.stderr);
-    for unknown in ["dlq show aaa1111", "dlq show cccc3333", "operation show aaaa1111"] {
+    assert!(
+        ambiguous.stderr.contains(FIRST) && ambiguous.stderr.contains(SECOND),
+        "{}",
+        ambiguous.stderr
+    );
+    for unknown in [
+        "dlq show aaa1111",
+        "dlq show cccc3333",
+        "operation show aaaa1111",
+    ] {
         run(&db, unknown).expect_status(2);
     }
 }
@@ -49,9 +66,15 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
 async fn only_id_arguments_are_expanded() {
     let db = two_dead_letters().await;
     let stream: Uuid = "0198c9a4-0000-7000-8000-0000dddd4444".parse().unwrap();
-    let letter = db.insert(DeadLetter::outbox().stream(stream).error("code aaaa1111")).await.to_string();
+    let letter = db
+        .insert(DeadLetter::outbox().stream(stream).error("code aaaa1111"))
+        .await
+        .to_string();
     assert_eq!(ids(&db, "dlq list --stream=dddd4444"), [letter.as_str()]);
-    assert_eq!(ids(&db, "dlq list --error-contains aaaa1111"), [letter.as_str()]);
+    assert_eq!(
+        ids(&db, "dlq list --error-contains aaaa1111"),
+        [letter.as_str()]
+    );
 }
 
 #[tokio::test]
@@ -59,7 +82,11 @@ async fn an_unattended_change_needs_whole_ids() {
     let db = two_dead_letters().await;
     run(&db, "dlq hold aaaa1111 --dry-run").expect_status(0);
     run(&db, "dlq hold aaaa1111 --reason r --yes").expect_status(2);
-    Whizbang::new(&db).args(["dlq", "show", "-"]).stdin("aaaa1111\n").run().expect_status(2);
+    Whizbang::new(&db)
+        .args(["dlq", "show", "-"])
+        .stdin("aaaa1111\n")
+        .run()
+        .expect_status(2);
     let with_yes = Whizbang::new(&db).args("dlq hold aaaa1111 --reason r --yes".split(' '));
     with_yes.spawn_on_terminal().finish().expect_status(2);
     assert!(held(&db).await.is_empty());
@@ -70,14 +97,19 @@ async fn a_search_that_times_out_asks_for_the_whole_id() {
     let db = two_dead_letters().await;
     run(&db, "dlq list").expect_status(0);
     let mut other = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK TABLE wh_perspective_events").execute(&mut other).await.unwrap();
+    sqlx::raw_sql("BEGIN; LOCK TABLE wh_perspective_events")
+        .execute(&mut other)
+        .await
+        .unwrap();
     run(&db, "dlq show aaaa1111 --lock-timeout 1m").expect_status(10);
 }
 
 #[tokio::test]
 async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
     let db = two_dead_letters().await;
-    let mut terminal = Whizbang::new(&db).args(["dlq", "hold", "aaaa1111"]).spawn_on_terminal();
+    let mut terminal = Whizbang::new(&db)
+        .args(["dlq", "hold", "aaaa1111"])
+        .spawn_on_terminal();
     terminal.expect("Reason");
     terminal.send_line("waiting for the fix");
     terminal.expect(FIRST);
@@ -90,7 +122,9 @@ async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
         output.stdout
     );
     assert_eq!(held(&db).await, [FIRST.parse::<Uuid>().unwrap()]);
-    let reason: String = db.scalar("SELECT reason FROM whizbang_operator.operations").await;
+    let reason: String = db
+        .scalar("SELECT reason FROM whizbang_operator.operations")
+        .await;
     assert_eq!(reason, "waiting for the fix");
 }
 
@@ -98,7 +132,9 @@ async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
 async fn an_empty_reason_changes_nothing() {
     let db = two_dead_letters().await;
     run(&db, &format!("dlq hold {FIRST} --yes")).expect_status(2);
-    let mut terminal = Whizbang::new(&db).args(["dlq", "hold", FIRST]).spawn_on_terminal();
+    let mut terminal = Whizbang::new(&db)
+        .args(["dlq", "hold", FIRST])
+        .spawn_on_terminal();
     terminal.expect("Reason");
     terminal.send_line("");
     terminal.finish().expect_status(2);
@@ -114,23 +150,43 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (mut letters, mut rows) = (Vec::new(), Vec::new());
     for tenant in ["acme", "souq"] {
-        letters.push(db.insert(DeadLetter::outbox().body(order(tenant))).await.to_string());
-        let row = Row::outbox().stream(Uuid::now_v7()).scope(json!({"t": tenant})).attempts(10).parked();
+        letters.push(
+            db.insert(DeadLetter::outbox().body(order(tenant)))
+                .await
+                .to_string(),
+        );
+        let row = Row::outbox()
+            .stream(Uuid::now_v7())
+            .scope(json!({"t": tenant}))
+            .attempts(10)
+            .parked();
         rows.push(db.insert(row).await.to_string());
     }
     assert_eq!(ids(&db, "dlq list --tenant acme"), letters[..1]);
     assert_eq!(ids(&db, "poison list --tenant souq"), rows[1..]);
     assert_eq!(ids(&db, "stream blocked --tenant souq"), rows[1..]);
-    for search in ["find SO-77 --tenant souq", "find SO-77 souq", "find souq so-77"] {
-        let found = run(&db, &format!("{search} -o json")).expect_status(0).json();
+    for search in [
+        "find SO-77 --tenant souq",
+        "find SO-77 souq",
+        "find souq so-77",
+    ] {
+        let found = run(&db, &format!("{search} -o json"))
+            .expect_status(0)
+            .json();
         assert_eq!(found["data"].as_array().unwrap().len(), 1, "{search}");
         assert_eq!(found["data"][0]["ids"], json!([letters[1]]), "{search}");
         assert_eq!(found["data"][0]["tenants"], json!(["souq"]), "{search}");
     }
-    assert_eq!(ids(&db, &format!("find {} --tenant acme", rows[0])), rows[..1]);
+    assert_eq!(
+        ids(&db, &format!("find {} --tenant acme", rows[0])),
+        rows[..1]
+    );
     assert!(ids(&db, &format!("find {} --tenant acme", rows[1])).is_empty());
     assert!(ids(&db, "find SO-77 nobody").is_empty());
-    assert_eq!(ids(&db, "dead-letter --tenant acme --reason r --yes").len(), 1);
+    assert_eq!(
+        ids(&db, "dead-letter --tenant acme --reason r --yes").len(),
+        1
+    );
     assert_eq!(ids(&db, "poison list"), rows[1..]);
 }
 
@@ -138,7 +194,9 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
 async fn the_group_without_an_error_text_can_be_selected() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("boom")).await;
-    let silent = db.insert(DeadLetter::outbox().column("error_text", Value::Null)).await;
+    let silent = db
+        .insert(DeadLetter::outbox().column("error_text", Value::Null))
+        .await;
     assert_eq!(ids(&db, "dlq list --signature none"), [silent.to_string()]);
     run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
     assert_eq!(held(&db).await, [silent]);

@@ -14,9 +14,12 @@ on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
 
 /// The program with a profile for `environment`.
 fn at(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizbang {
-    let profile =
-        format!("[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nenvironment = '{environment}'\n");
-    let program = Whizbang::new(db).without_env("WHIZBANG_DATABASE_URL").config(&profile);
+    let profile = format!(
+        "[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nenvironment = '{environment}'\n"
+    );
+    let program = Whizbang::new(db)
+        .without_env("WHIZBANG_DATABASE_URL")
+        .config(&profile);
     program.args(["--profile", "p"]).args(args.iter().copied())
 }
 
@@ -34,7 +37,9 @@ fn looks(db: &TestDatabase, more: &[&str]) -> Vec<Value> {
 async fn dead_letter(db: &TestDatabase) -> (String, String) {
     let message = Uuid::now_v7();
     let body = json!({"p": {"sku": "A-1", "customer": {"name": "Maria Lopez"}}});
-    let letter = db.insert(DeadLetter::alone().source(message).body(body)).await;
+    let letter = db
+        .insert(DeadLetter::alone().source(message).body(body))
+        .await;
     (message.to_string(), letter.to_string())
 }
 
@@ -42,8 +47,21 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     let mut screens = Screens::new();
     let (message, letter) = dead_letter(&db).await;
     let (_, other) = dead_letter(&db).await;
-    production(&db, &["dlq", "note", &letter, "seen", "--reason", "r", "--yes"]).run().expect_status(0);
-    let edit = ["dlq", "edit", &letter, "--body", "-", "--allow-lossy", "--dry-run"];
+    production(
+        &db,
+        &["dlq", "note", &letter, "seen", "--reason", "r", "--yes"],
+    )
+    .run()
+    .expect_status(0);
+    let edit = [
+        "dlq",
+        "edit",
+        &letter,
+        "--body",
+        "-",
+        "--allow-lossy",
+        "--dry-run",
+    ];
     let commands: [&[&str]; 9] = [
         &["message", "show", &message, "--payload"],
         &["message", "show", &letter, "--raw", "-o", "json"],
@@ -60,37 +78,88 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         let program = production(&db, &[command, &["--reason", &reason]].concat());
         let shown = program.stdin(r#"{"sku": "A-2"}"#).run();
         shown.expect_status(0);
-        let known = looks(&db, &["--target", if before % 2 == 0 { &letter } else { &message }]);
-        assert_eq!((known.len(), &known[0]["reason"]), (before + 1, &json!(reason)), "{command:?}");
+        let known = looks(
+            &db,
+            &["--target", if before % 2 == 0 { &letter } else { &message }],
+        );
+        assert_eq!(
+            (known.len(), &known[0]["reason"]),
+            (before + 1, &json!(reason)),
+            "{command:?}"
+        );
     }
-    for quiet in [&["message", "show", &message][..], &["dlq", "show", &letter], &["dlq", "list"]] {
+    for quiet in [
+        &["message", "show", &message][..],
+        &["dlq", "show", &letter],
+        &["dlq", "list"],
+    ] {
         production(&db, quiet).run().expect_status(0);
     }
     assert_eq!(looks(&db, &[]).len(), commands.len());
-    let kept: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%Maria%'").await;
+    let kept: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%Maria%'")
+        .await;
     assert_eq!(kept, 0, "what was seen is no part of the record");
     production(&db, &["audit", "verify"]).run().expect_status(0);
 
     // A look is not a change: it is not on the message's timeline and cannot be undone.
-    let timeline = production(&db, &["message", "show", &message, "-o", "json"]).run().json();
-    assert!(!timeline["data"][0]["timeline"].to_string().contains("look"), "{timeline}");
-    let undone = production(&db, &["undo", "--reason", "r", "--yes"]).run().expect_status(0);
+    let timeline = production(&db, &["message", "show", &message, "-o", "json"])
+        .run()
+        .json();
+    assert!(
+        !timeline["data"][0]["timeline"].to_string().contains("look"),
+        "{timeline}"
+    );
+    let undone = production(&db, &["undo", "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
     screens.add_text("undo", &undone.stderr);
-    let look = looks(&db, &[])[0]["operation_id"].as_str().unwrap().to_owned();
-    let refused = production(&db, &["undo", &look, "--reason", "r", "--yes"]).run().expect_status(6);
+    let look = looks(&db, &[])[0]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let refused = production(&db, &["undo", &look, "--reason", "r", "--yes"])
+        .run()
+        .expect_status(6);
     screens.add_text("undo of a look", &refused.stderr);
-    let told = production(&db, &["audit", "show", &look]).run().expect_status(0);
-    screens.add_text("what was seen", told.stderr.lines().find(|line| line.contains(&letter)).unwrap());
+    let told = production(&db, &["audit", "show", &look])
+        .run()
+        .expect_status(0);
+    screens.add_text(
+        "what was seen",
+        told.stderr
+            .lines()
+            .find(|line| line.contains(&letter))
+            .unwrap(),
+    );
 }
 
 #[tokio::test]
 async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
     let db = TestDatabase::new(Era::C).await;
-    db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"}))).await;
-    let hold = ["dlq", "hold", "--where", "iban=DE89370400", "--reason", "disputed", "--yes"];
-    Whizbang::new(&db).config("[redact]\nkeys = ['iban']").args(hold).run().expect_status(0);
-    let recorded: String = db.scalar("SELECT o::text FROM whizbang_operator.operations AS o").await;
-    assert!(recorded.contains("iban=[redacted]") && !recorded.contains("DE89"), "{recorded}");
+    db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
+        .await;
+    let hold = [
+        "dlq",
+        "hold",
+        "--where",
+        "iban=DE89370400",
+        "--reason",
+        "disputed",
+        "--yes",
+    ];
+    Whizbang::new(&db)
+        .config("[redact]\nkeys = ['iban']")
+        .args(hold)
+        .run()
+        .expect_status(0);
+    let recorded: String = db
+        .scalar("SELECT o::text FROM whizbang_operator.operations AS o")
+        .await;
+    assert!(
+        recorded.contains("iban=[redacted]") && !recorded.contains("DE89"),
+        "{recorded}"
+    );
 }
 
 #[tokio::test]
@@ -100,12 +169,18 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
     dead_letter(&db).await;
     dead_letter(&db).await;
     let by = ["--where", "payload.customer.name=Maria Lopez"];
-    production(&db, &[&["dlq", "export"], &by[..]].concat()).run().expect_status(0);
-    let selection: Value =
-        db.scalar("SELECT selection FROM whizbang_operator.operations WHERE action = 'look'").await;
+    production(&db, &[&["dlq", "export"], &by[..]].concat())
+        .run()
+        .expect_status(0);
+    let selection: Value = db
+        .scalar("SELECT selection FROM whizbang_operator.operations WHERE action = 'look'")
+        .await;
     let filter = json!({"where": ["payload.customer.name=[redacted]"]});
     assert_eq!(selection, json!({"filter": filter, "messages": 2}));
-    let listed = Whizbang::new(&db).args(["audit", "list"]).run().expect_status(0);
+    let listed = Whizbang::new(&db)
+        .args(["audit", "list"])
+        .run()
+        .expect_status(0);
     screens.add(&listed);
 }
 
@@ -115,8 +190,13 @@ async fn the_policy_says_where_looks_are_recorded() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str| {
-        let shown =
-            at(environment, &db.operator_url(), &db, &["message", "show", &message, "--payload"]).run();
+        let shown = at(
+            environment,
+            &db.operator_url(),
+            &db,
+            &["message", "show", &message, "--payload"],
+        )
+        .run();
         assert!(!shown.expect_status(0).stderr.contains("warning"));
         looks(&db, &[]).len()
     };
@@ -144,23 +224,37 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {
-        let shown = at(environment, url, &db, &["message", "show", &message, "--payload"]).run();
+        let shown = at(
+            environment,
+            url,
+            &db,
+            &["message", "show", &message, "--payload"],
+        )
+        .run();
         let shown = shown.expect_status(0);
         assert!(shown.stdout.contains("A-1"), "{}", shown.stdout);
         shown
     };
     let warns = |url: &str, why: &str| {
         let told = look("production", url).stderr;
-        assert!(told.contains("warning: ") && told.contains(why), "{why}: {told}");
+        assert!(
+            told.contains("warning: ") && told.contains(why),
+            "{why}: {told}"
+        );
     };
     // Whoever may read leaves a record, and needs no right to change anything.
     let (role, reader) = db.create_role().await;
-    let grants = Whizbang::new(&db).args(["migrate", "grants", "--read-only", "--role", &role]).run();
+    let grants = Whizbang::new(&db)
+        .args(["migrate", "grants", "--read-only", "--role", &role])
+        .run();
     db.execute(&grants.expect_status(0).stdout).await;
     assert!(!look("production", &reader).stderr.contains("warning"));
     assert_eq!(looks(&db, &[])[0]["database_role"], role);
 
-    let read_only = format!("{}&options=-c%20default_transaction_read_only%3Don", db.operator_url());
+    let read_only = format!(
+        "{}&options=-c%20default_transaction_read_only%3Don",
+        db.operator_url()
+    );
     warns(&read_only, "read-only transaction");
     let mut busy = db.connect().await;
     sqlx::raw_sql("BEGIN; SELECT FROM whizbang_operator.audit_head FOR UPDATE")
@@ -169,14 +263,23 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         .unwrap();
     warns(&db.operator_url(), "lock");
     sqlx::raw_sql("ROLLBACK").execute(&mut busy).await.unwrap();
-    db.execute(&format!("REVOKE ALL ON SCHEMA whizbang_operator FROM {role}")).await;
+    db.execute(&format!(
+        "REVOKE ALL ON SCHEMA whizbang_operator FROM {role}"
+    ))
+    .await;
     warns(&reader, "whizbang migrate grants");
-    db.execute("DROP FUNCTION whizbang_operator.record_look").await;
-    screens.add_text("older schema", look("production", &db.operator_url()).stderr);
+    db.execute("DROP FUNCTION whizbang_operator.record_look")
+        .await;
+    screens.add_text(
+        "older schema",
+        look("production", &db.operator_url()).stderr,
+    );
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     warns(&db.operator_url(), "whizbang migrate run");
     assert!(
-        !look("staging", &db.operator_url()).stderr.contains("warning"),
+        !look("staging", &db.operator_url())
+            .stderr
+            .contains("warning"),
         "the policy begins with production alone"
     );
 }

@@ -28,11 +28,19 @@ fn blesses() -> bool {
 }
 
 fn pages() -> Vec<(PathBuf, String)> {
-    let folders = ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
-    let docs = folders.into_iter().flatten().map(|entry| entry.unwrap().path());
+    let folders =
+        ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
+    let docs = folders
+        .into_iter()
+        .flatten()
+        .map(|entry| entry.unwrap().path());
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
-    let all = ["README.md", "CONTRIBUTING.md"].map(|name| root().join(name)).into_iter().chain(pages);
-    all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap())).collect()
+    let all = ["README.md", "CONTRIBUTING.md"]
+        .map(|name| root().join(name))
+        .into_iter()
+        .chain(pages);
+    all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap()))
+        .collect()
 }
 
 /// The link anchor of a heading.
@@ -50,19 +58,31 @@ fn anchor(heading: &str) -> String {
 fn every_link_leads_somewhere() {
     let mut links = 0;
     for (page, text) in pages() {
-        for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
+        for link in text
+            .split("](")
+            .skip(1)
+            .filter_map(|rest| rest.split(')').next())
+        {
             if link.starts_with("http") {
                 continue;
             }
             links += 1;
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() { page.clone() } else { page.parent().unwrap().join(file) };
+            let target = if file.is_empty() {
+                page.clone()
+            } else {
+                page.parent().unwrap().join(file)
+            };
             assert!(target.exists(), "{link} in {}", page.display());
             if !heading.is_empty() {
                 let text = std::fs::read_to_string(&target).unwrap();
                 let headings = text.lines().filter(|line| line.starts_with('#'));
                 let mut anchors = headings.map(|line| anchor(line.trim_start_matches('#').trim()));
-                assert!(anchors.any(|anchor| anchor == heading), "{link} in {}", page.display());
+                assert!(
+                    anchors.any(|anchor| anchor == heading),
+                    "{link} in {}",
+                    page.display()
+                );
             }
         }
     }
@@ -71,12 +91,16 @@ fn every_link_leads_somewhere() {
 
 /// The names of all commands that do something, in full.
 fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
-    let path = format!("{path} {}", command.get_name()).trim_start().to_owned();
+    let path = format!("{path} {}", command.get_name())
+        .trim_start()
+        .to_owned();
     if !command.has_subcommands() {
         found.push(path);
         return;
     }
-    command.get_subcommands().for_each(|sub| leaves(sub, &path, found));
+    command
+        .get_subcommands()
+        .for_each(|sub| leaves(sub, &path, found));
 }
 
 #[test]
@@ -84,15 +108,20 @@ fn every_command_is_in_the_manual() {
     let mut commands = Vec::new();
     leaves(&Cli::whole(), "", &mut commands);
     assert!(commands.len() > 30, "{commands:?}");
-    let missing: Vec<_> =
-        commands.iter().filter(|command| !COMMANDS.contains(&format!("`{command}"))).collect();
+    let missing: Vec<_> = commands
+        .iter()
+        .filter(|command| !COMMANDS.contains(&format!("`{command}")))
+        .collect();
     assert!(missing.is_empty(), "{missing:?}");
 }
 
 #[test]
 fn every_exit_code_is_in_the_manual() {
     for (status, _) in ExitStatus::ALL {
-        assert!(OUTPUT.contains(&format!("\n| {} | ", status as u8)), "{status:?}");
+        assert!(
+            OUTPUT.contains(&format!("\n| {} | ", status as u8)),
+            "{status:?}"
+        );
     }
 }
 
@@ -115,20 +144,32 @@ impl Ids {
         .fetch_all(&mut demo.connect().await)
         .await
         .unwrap();
-        let of_the_incident = ids.iter().map(|id| (end(&id.to_string()), id.to_string())).collect();
-        Self { of_the_incident, made: HashMap::new() }
+        let of_the_incident = ids
+            .iter()
+            .map(|id| (end(&id.to_string()), id.to_string()))
+            .collect();
+        Self {
+            of_the_incident,
+            made: HashMap::new(),
+        }
     }
 
     fn here(&self, text: &str) -> String {
         ids(text).iter().fold(text.to_owned(), |text, id| {
-            let here = self.made.get(*id).or_else(|| self.of_the_incident.get(&end(id)));
+            let here = self
+                .made
+                .get(*id)
+                .or_else(|| self.of_the_incident.get(&end(id)));
             here.map_or(text.clone(), |here| text.replace(id, here))
         })
     }
 
     fn learn(&mut self, shown: &str, printed: &str) {
         let made = |text| {
-            ids(text).into_iter().filter(|id| !self.of_the_incident.contains_key(&end(id))).map(str::to_owned)
+            ids(text)
+                .into_iter()
+                .filter(|id| !self.of_the_incident.contains_key(&end(id)))
+                .map(str::to_owned)
         };
         let pairs: Vec<_> = made(shown).zip(made(printed)).collect();
         self.made.extend(pairs);
@@ -167,9 +208,15 @@ fn words(command: &str) -> Vec<String> {
 
 /// What a command prints on a terminal. While a canary waits, a service handles what was replayed.
 async fn printed(demo: &Demo, command: &str) -> String {
-    let environment = [("WHIZBANG_PROFILE", "demo"), ("WHIZBANG_ACTOR", "maria@oncall-2"), ("NO_COLOR", "1")];
+    let environment = [
+        ("WHIZBANG_PROFILE", "demo"),
+        ("WHIZBANG_ACTOR", "maria@oncall-2"),
+        ("NO_COLOR", "1"),
+    ];
     let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path());
-    let program = environment.into_iter().fold(program, |program, (name, value)| program.env(name, value));
+    let program = environment
+        .into_iter()
+        .fold(program, |program, (name, value)| program.env(name, value));
     let words = words(command);
     assert_eq!(words[0], "whizbang", "{command}");
     let terminal = program.args(&words[1..]).spawn_on_terminal();
@@ -189,7 +236,10 @@ async fn printed(demo: &Demo, command: &str) -> String {
     }
     // Progress appears only on slow runs, and is then erased.
     let lines = output.await.unwrap().stdout;
-    lines.split_inclusive('\n').filter_map(|line| line.rsplit("\u{1b}[2K").next()).collect()
+    lines
+        .split_inclusive('\n')
+        .filter_map(|line| line.rsplit("\u{1b}[2K").next())
+        .collect()
 }
 
 /// The text without what differs from run to run: ids, spans of time, positions in a list, and the width of columns.
@@ -201,11 +251,14 @@ fn lasting(text: &str) -> String {
         let mut kept = String::new();
         while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
             let digits = rest[start..].bytes().take_while(u8::is_ascii_digit).count();
-            let (before, number, after) =
-                (&rest[..start], &rest[start..start + digits], &rest[start + digits..]);
+            let (before, number, after) = (
+                &rest[..start],
+                &rest[start..start + digits],
+                &rest[start + digits..],
+            );
             let alone = !before.ends_with(|letter: char| letter.is_alphanumeric() || letter == '.');
-            let unit =
-                after.starts_with(['s', 'm', 'h', 'd']) && !after[1..].starts_with(char::is_alphanumeric);
+            let unit = after.starts_with(['s', 'm', 'h', 'd'])
+                && !after[1..].starts_with(char::is_alphanumeric);
             kept.push_str(before);
             if alone && unit {
                 kept.push_str("[span]");
@@ -267,7 +320,9 @@ async fn examples_are_what_the_program_prints(name: &str) {
             let printed = printed(&demo, &command).await;
             known.learn(&shown, &printed);
             if lasting(&shown) != lasting(&printed) {
-                different.push(format!("$ {command}\n{printed}--- but the page has\n{shown}"));
+                different.push(format!(
+                    "$ {command}\n{printed}--- but the page has\n{shown}"
+                ));
             }
             page.extend(["$ ", &command, "\n", &printed]);
         }
@@ -305,14 +360,25 @@ examples! {
 fn every_page_with_examples_is_tested() {
     for (path, text) in pages() {
         let tested = WITH_EXAMPLES.iter().any(|name| path.ends_with(name));
-        assert_eq!(text.contains("\n```console\n"), tested, "{}", path.display());
+        assert_eq!(
+            text.contains("\n```console\n"),
+            tested,
+            "{}",
+            path.display()
+        );
     }
 }
 
 /// The words in the picture, without those that depend on the clock: numbers, ids and "just now".
 fn text_of(svg: &str) -> Vec<String> {
-    let parts = svg.split('<').skip(1).filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
-    let text: String = parts.filter_map(|part| part.split_once('>')).map(|(_, text)| text).collect();
+    let parts = svg
+        .split('<')
+        .skip(1)
+        .filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
+    let text: String = parts
+        .filter_map(|part| part.split_once('>'))
+        .map(|(_, text)| text)
+        .collect();
     let is_word = |word: &&str| {
         word.len() > 3 && *word != "just" && word.chars().all(|letter| letter.is_ascii_alphabetic())
     };
@@ -324,10 +390,15 @@ fn text_of(svg: &str) -> Vec<String> {
 fn the_picture_shows_what_the_program_prints() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let program =
-        Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).env("WHIZBANG_PROFILE", "demo");
-    let mut terminal = program.args(["watch", "--every", "1h"]).spawn_on_terminal_of(30, 100);
-    terminal.wait_for("all lists", |screen| screen.contains("PayOutSellers") && !screen.contains("loading"));
+    let program = Whizbang::without_database()
+        .env("WHIZBANG_DEMO_DIR", demo.0.path())
+        .env("WHIZBANG_PROFILE", "demo");
+    let mut terminal = program
+        .args(["watch", "--every", "1h"])
+        .spawn_on_terminal_of(30, 100);
+    terminal.wait_for("all lists", |screen| {
+        screen.contains("PayOutSellers") && !screen.contains("loading")
+    });
     terminal.send("jjjj");
     terminal.wait_for("the remedies of the first stuck stream", |screen| {
         screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
@@ -338,7 +409,11 @@ fn the_picture_shows_what_the_program_prints() {
         std::fs::write(picture, svg).unwrap();
     } else {
         let known = std::fs::read_to_string(picture).unwrap();
-        assert_eq!(text_of(&known), text_of(&svg), "run `WHIZBANG_BLESS=1 cargo test --test cli manual`");
+        assert_eq!(
+            text_of(&known),
+            text_of(&svg),
+            "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
+        );
     }
 }
 

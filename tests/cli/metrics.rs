@@ -22,9 +22,13 @@ struct Metrics(BTreeMap<(String, Labels), f64>);
 
 impl Metrics {
     fn of(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
-        let mut wanted: Labels =
-            labels.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-        wanted.entry("service".to_owned()).or_insert_with(|| SCHEMA.to_owned());
+        let mut wanted: Labels = labels
+            .iter()
+            .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
+            .collect();
+        wanted
+            .entry("service".to_owned())
+            .or_insert_with(|| SCHEMA.to_owned());
         self.0.get(&(name.to_owned(), wanted)).copied()
     }
 
@@ -66,15 +70,23 @@ fn parse(text: &str) -> Metrics {
                 }
                 "TYPE" => {
                     assert!(["gauge", "counter"].contains(&rest), "{line}");
-                    assert!(typed.insert(name.to_owned(), rest.to_owned()).is_none(), "{line}");
+                    assert!(
+                        typed.insert(name.to_owned(), rest.to_owned()).is_none(),
+                        "{line}"
+                    );
                     assert_eq!(name.ends_with("_total"), rest == "counter", "{line}");
                 }
                 _ => panic!("{line}"),
             }
             continue;
         }
-        let (name, rest) = line.split_once('{').unwrap_or_else(|| panic!("no labels: {line}"));
-        assert!(is_name(name, true) && name.starts_with("whizbang_") && name == current, "{line}");
+        let (name, rest) = line
+            .split_once('{')
+            .unwrap_or_else(|| panic!("no labels: {line}"));
+        assert!(
+            is_name(name, true) && name.starts_with("whizbang_") && name == current,
+            "{line}"
+        );
         assert!(helped.contains(name) && typed.contains_key(name), "{line}");
         let (mut labels, mut rest) = (Labels::new(), rest);
         while !rest.starts_with('}') {
@@ -88,14 +100,31 @@ fn parse(text: &str) -> Metrics {
                     value[end..].chars().next().unwrap().len_utf8()
                 };
             }
-            assert!(labels.insert(key.to_owned(), unescape(&value[..end], true)).is_none(), "{line}");
+            assert!(
+                labels
+                    .insert(key.to_owned(), unescape(&value[..end], true))
+                    .is_none(),
+                "{line}"
+            );
             rest = &value[end + 1..];
             rest = rest.strip_prefix(',').unwrap_or(rest);
         }
-        let value: f64 = rest[1..].strip_prefix(' ').unwrap().parse().unwrap_or_else(|_| panic!("{line}"));
+        let value: f64 = rest[1..]
+            .strip_prefix(' ')
+            .unwrap()
+            .parse()
+            .unwrap_or_else(|_| panic!("{line}"));
         assert!(value >= 0.0, "{line}");
-        assert!(labels.remove("database").is_some_and(|database| !database.is_empty()), "{line}");
-        assert!(found.insert((name.to_owned(), labels), value).is_none(), "twice: {line}");
+        assert!(
+            labels
+                .remove("database")
+                .is_some_and(|database| !database.is_empty()),
+            "{line}"
+        );
+        assert!(
+            found.insert((name.to_owned(), labels), value).is_none(),
+            "twice: {line}"
+        );
     }
     Metrics(found)
 }
@@ -120,7 +149,11 @@ fn unescape(text: &str, quotes: bool) -> String {
 
 #[track_caller]
 fn metrics(db: &TestDatabase, args: &[&str]) -> Metrics {
-    let output = Whizbang::new(db).args(["metrics"]).args(args.iter().copied()).run().expect_status(0);
+    let output = Whizbang::new(db)
+        .args(["metrics"])
+        .args(args.iter().copied())
+        .run()
+        .expect_status(0);
     assert_eq!(output.stderr, "");
     parse(&output.stdout)
 }
@@ -129,53 +162,125 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
     let stream = Uuid::now_v7();
-    let id = db.insert(Row::outbox().stream(stream).failed("boom").attempts(12).at("-2h")).await.to_string();
+    let id = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .failed("boom")
+                .attempts(12)
+                .at("-2h"),
+        )
+        .await
+        .to_string();
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     db.insert(Row::inbox().at("-1m")).await;
     let odd = "a\"b\\c\nd";
-    for (reason, name) in [(5, "Orders.Placed"), (5, "Orders.Placed"), (8, odd), (42, "x"), (43, "other")] {
-        db.insert(DeadLetter::outbox().reason(reason).message_type(name)).await;
+    for (reason, name) in [
+        (5, "Orders.Placed"),
+        (5, "Orders.Placed"),
+        (8, odd),
+        (42, "x"),
+        (43, "other"),
+    ] {
+        db.insert(DeadLetter::outbox().reason(reason).message_type(name))
+            .await;
     }
     db.insert(DeadLetter::outbox().status(4)).await;
     let park = Whizbang::new(&db).args(["park", &id, "--reason", "r", "--yes"]);
     park.run().expect_status(0);
-    assert_eq!(metrics(&db, &[]).of("whizbang_open_findings", &[("severity", "warning")]), None);
+    assert_eq!(
+        metrics(&db, &[]).of("whizbang_open_findings", &[("severity", "warning")]),
+        None
+    );
     db.insert(Row::inbox().attempts(11)).await;
     let check = Whizbang::new(&db).args(["invariant", "check", "past-cap-without-error"]);
     check.run().expect_status(1);
     let all = metrics(&db, &[]);
     for (name, labels, value) in [
-        ("whizbang_open_findings", &[("severity", "warning")][..], 1.0),
+        (
+            "whizbang_open_findings",
+            &[("severity", "warning")][..],
+            1.0,
+        ),
         ("whizbang_open_findings", &[("severity", "critical")], 0.0),
-        ("whizbang_work_rows", &[("table", "outbox"), ("state", "waiting")][..], 1.0),
-        ("whizbang_work_rows", &[("table", "outbox"), ("state", "parked")], 1.0),
-        ("whizbang_work_rows", &[("table", "perspective"), ("state", "leased")], 0.0),
+        (
+            "whizbang_work_rows",
+            &[("table", "outbox"), ("state", "waiting")][..],
+            1.0,
+        ),
+        (
+            "whizbang_work_rows",
+            &[("table", "outbox"), ("state", "parked")],
+            1.0,
+        ),
+        (
+            "whizbang_work_rows",
+            &[("table", "perspective"), ("state", "leased")],
+            0.0,
+        ),
         ("whizbang_failed_work_rows", &[("table", "outbox")], 1.0),
         ("whizbang_poison_candidates", &[("table", "outbox")], 1.0),
         ("whizbang_blocked_streams", &[("table", "outbox")], 1.0),
         ("whizbang_stalled_streams", &[("table", "outbox")], 1.0),
-        ("whizbang_oldest_waiting_row_age_seconds", &[("table", "perspective")], 0.0),
+        (
+            "whizbang_oldest_waiting_row_age_seconds",
+            &[("table", "perspective")],
+            0.0,
+        ),
         ("whizbang_dead_letters", &[("status", "pending")], 5.0),
         ("whizbang_dead_letters", &[("status", "given-up")], 1.0),
         ("whizbang_dead_letters", &[("status", "held")], 0.0),
-        ("whizbang_unrecovered_dead_letters_by_reason", &[("reason", "max-attempts-exceeded")], 2.0),
-        ("whizbang_unrecovered_dead_letters_by_reason", &[("reason", "other")], 2.0),
-        ("whizbang_unrecovered_dead_letters_by_type", &[("type", odd)], 1.0),
-        ("whizbang_unrecovered_dead_letters_by_type", &[("type", "other")], 1.0),
+        (
+            "whizbang_unrecovered_dead_letters_by_reason",
+            &[("reason", "max-attempts-exceeded")],
+            2.0,
+        ),
+        (
+            "whizbang_unrecovered_dead_letters_by_reason",
+            &[("reason", "other")],
+            2.0,
+        ),
+        (
+            "whizbang_unrecovered_dead_letters_by_type",
+            &[("type", odd)],
+            1.0,
+        ),
+        (
+            "whizbang_unrecovered_dead_letters_by_type",
+            &[("type", "other")],
+            1.0,
+        ),
         ("whizbang_instances", &[("state", "live")], 1.0),
         ("whizbang_instances", &[("state", "gone")], 1.0),
         ("whizbang_open_operations", &[], 0.0),
-        ("whizbang_operations_total", &[("action", "park"), ("state", "settled")], 1.0),
-        ("whizbang_operation_items_total", &[("action", "park"), ("result", "done")], 1.0),
+        (
+            "whizbang_operations_total",
+            &[("action", "park"), ("state", "settled")],
+            1.0,
+        ),
+        (
+            "whizbang_operation_items_total",
+            &[("action", "park"), ("result", "done")],
+            1.0,
+        ),
     ] {
         assert_eq!(all.of(name, labels), Some(value), "{name} {labels:?}");
     }
-    let age = all.of("whizbang_oldest_waiting_row_age_seconds", &[("table", "outbox")]).unwrap();
+    let age = all
+        .of(
+            "whizbang_oldest_waiting_row_age_seconds",
+            &[("table", "outbox")],
+        )
+        .unwrap();
     assert!((3600.0..3700.0).contains(&age), "{age}");
     let collected = all.of("whizbang_collected_timestamp_seconds", &[]).unwrap();
     let now: f64 = db.scalar("SELECT extract(epoch FROM now())::float8").await;
     assert!((now - collected).abs() < 60.0, "{collected}");
-    assert!(all.of("whizbang_blocked_streams", &[("table", "inbox")]).is_none(), "nothing blocks there");
+    assert!(
+        all.of("whizbang_blocked_streams", &[("table", "inbox")])
+            .is_none(),
+        "nothing blocks there"
+    );
 }
 
 #[tokio::test]
@@ -189,7 +294,10 @@ async fn the_number_of_type_labels_is_limited() {
     let name = "whizbang_unrecovered_dead_letters_by_type";
     for (types, labels, other) in [("2", &["A", "B", "other"][..], 2.0), ("0", &["other"], 7.0)] {
         let all = metrics(&db, &["--types", types]);
-        assert_eq!(all.values(name, "type"), labels.iter().map(|label| (*label).to_owned()).collect());
+        assert_eq!(
+            all.values(name, "type"),
+            labels.iter().map(|label| (*label).to_owned()).collect()
+        );
         assert_eq!(all.of(name, &[("type", "other")]), Some(other));
     }
 }
@@ -197,11 +305,14 @@ async fn the_number_of_type_labels_is_limited() {
 #[tokio::test]
 async fn what_a_service_does_not_have_has_no_samples() {
     let db = TestDatabase::new(Era::A).await;
-    db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE").await;
+    db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
+        .await;
     let all = metrics(&db, &[]);
-    for name in
-        ["whizbang_dead_letters", "whizbang_unrecovered_dead_letters_by_type", "whizbang_open_operations"]
-    {
+    for name in [
+        "whizbang_dead_letters",
+        "whizbang_unrecovered_dead_letters_by_type",
+        "whizbang_open_operations",
+    ] {
         assert!(all.values(name, "service").is_empty(), "{name}");
     }
     assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
@@ -212,7 +323,10 @@ async fn several_services_stand_under_one_family() {
     let db = TestDatabase::new(Era::C).await;
     add_billing_service(&db).await;
     let all = metrics(&db, &["--all-schemas"]);
-    assert_eq!(all.values("whizbang_work_rows", "service"), [BILLING.to_owned(), SCHEMA.to_owned()].into());
+    assert_eq!(
+        all.values("whizbang_work_rows", "service"),
+        [BILLING.to_owned(), SCHEMA.to_owned()].into()
+    );
 }
 
 #[tokio::test]
@@ -225,16 +339,32 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
     assert_eq!(output.stdout, "");
     let first = std::fs::read_to_string(&path).unwrap();
     parse(&first);
-    assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o644);
+    assert_eq!(
+        std::fs::metadata(&path).unwrap().permissions().mode() & 0o777,
+        0o644
+    );
     write().args(["--schema", "nowhere"]).run().expect_status(7);
     assert_eq!(std::fs::read_to_string(&path).unwrap(), first);
     db.insert(Row::outbox()).await;
     write().run().expect_status(0);
-    assert_ne!(std::fs::read_to_string(&path).unwrap(), first, "it is replaced");
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1, "nothing else is left");
-    let nowhere = Whizbang::new(&db).args(["metrics", "--textfile", "/nowhere/x.prom"]).run();
+    assert_ne!(
+        std::fs::read_to_string(&path).unwrap(),
+        first,
+        "it is replaced"
+    );
+    assert_eq!(
+        std::fs::read_dir(folder.path()).unwrap().count(),
+        1,
+        "nothing else is left"
+    );
+    let nowhere = Whizbang::new(&db)
+        .args(["metrics", "--textfile", "/nowhere/x.prom"])
+        .run();
     assert_eq!(nowhere.status, 74);
-    let format = Whizbang::new(&db).args(["metrics", "-o", "json"]).run().expect_status(2);
+    let format = Whizbang::new(&db)
+        .args(["metrics", "-o", "json"])
+        .run()
+        .expect_status(2);
     assert_eq!(format.stdout, "");
 }
 
@@ -243,22 +373,39 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
 fn rules_and_dashboard_name_only_existing_metrics() {
     let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
-    for file in ["prometheus-rules.yml", "prometheus-rules.test.yml", "grafana-dashboard.json"] {
+    for file in [
+        "prometheus-rules.yml",
+        "prometheus-rules.test.yml",
+        "grafana-dashboard.json",
+    ] {
         let text = std::fs::read_to_string(folder.join(file)).unwrap();
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
         let named: BTreeSet<&str> = words.filter(|word| word.starts_with("whizbang_")).collect();
         assert!(named.len() > 5, "{file} names {named:?}");
-        assert_eq!(named.difference(&known).collect::<Vec<_>>(), Vec::<&&str>::new(), "{file}");
+        assert_eq!(
+            named.difference(&known).collect::<Vec<_>>(),
+            Vec::<&&str>::new(),
+            "{file}"
+        );
     }
 }
 
 #[tokio::test]
 async fn services_of_the_same_name_are_told_apart_by_their_database() {
-    let (one, other) = (TestDatabase::new(Era::C).await, TestDatabase::new(Era::C).await);
+    let (one, other) = (
+        TestDatabase::new(Era::C).await,
+        TestDatabase::new(Era::C).await,
+    );
     let samples = |db: &TestDatabase| -> BTreeSet<String> {
-        let text = Whizbang::new(db).args(["metrics"]).run().expect_status(0).stdout;
+        let text = Whizbang::new(db)
+            .args(["metrics"])
+            .run()
+            .expect_status(0)
+            .stdout;
         let samples = text.lines().filter(|line| !line.starts_with('#'));
-        samples.map(|line| line.rsplit_once(' ').unwrap().0.to_owned()).collect()
+        samples
+            .map(|line| line.rsplit_once(' ').unwrap().0.to_owned())
+            .collect()
     };
     assert_eq!(samples(&one).intersection(&samples(&other)).count(), 0);
 }

@@ -39,12 +39,21 @@ async fn commands_that_print_sql_take_no_format() {
 }
 
 pub fn migrate(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(["migrate"]).args(args.iter().copied()).run()
+    Whizbang::new(db)
+        .args(["migrate"])
+        .args(args.iter().copied())
+        .run()
 }
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
-    let fixed = ["migrate", "run", "--yes", "--reason", "set up", "-o", "json"];
-    Whizbang::new(db).by_owner().args(fixed).args(args.iter().copied()).run()
+    let fixed = [
+        "migrate", "run", "--yes", "--reason", "set up", "-o", "json",
+    ];
+    Whizbang::new(db)
+        .by_owner()
+        .args(fixed)
+        .args(args.iter().copied())
+        .run()
 }
 
 pub fn psql(db: &TestDatabase, script: &str) -> Output {
@@ -55,7 +64,12 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    child.stdin.take().unwrap().write_all(script.as_bytes()).unwrap();
+    child
+        .stdin
+        .take()
+        .unwrap()
+        .write_all(script.as_bytes())
+        .unwrap();
     let output = child.wait_with_output().unwrap();
     Output {
         args: String::new(),
@@ -66,8 +80,12 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
 }
 
 fn up_to_date(db: &TestDatabase) -> bool {
-    let status =
-        Whizbang::new(db).by_owner().args(["migrate", "status", "-o", "json"]).run().expect_status(0).json();
+    let status = Whizbang::new(db)
+        .by_owner()
+        .args(["migrate", "status", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     status["summary"]["up_to_date"].as_bool().unwrap()
 }
 
@@ -109,7 +127,11 @@ async fn run_is_idempotent() {
     let again = run(&db, &[]).expect_status(0);
     assert_eq!(again.json()["summary"]["matched"].as_u64(), Some(0));
     screens.add_text("stderr", &again.stderr);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 1);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        1
+    );
 }
 
 #[tokio::test]
@@ -132,7 +154,11 @@ async fn runs_at_the_same_time_apply_each_migration_once() {
         process.wait().expect_status(0);
     }
     assert!(up_to_date(&db));
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 1);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        1
+    );
 }
 
 #[tokio::test]
@@ -140,11 +166,24 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
     let db = TestDatabase::empty().await;
     migrate(&db, &["run", "--yes"]).expect_status(2);
     migrate(&db, &["run", "--reason", "x"]).expect_status(5);
-    let preview = migrate(&db, &["run", "--reason", "x", "--dry-run", "-o", "json"]).expect_status(0).json();
-    assert_eq!(preview["summary"]["pending"].as_u64(), Some(migrations()), "{preview}");
+    let preview = migrate(&db, &["run", "--reason", "x", "--dry-run", "-o", "json"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        preview["summary"]["pending"].as_u64(),
+        Some(migrations()),
+        "{preview}"
+    );
     let another = (migrations() + 1).to_string();
-    migrate(&db, &["run", "--reason", "x", "--yes", "--expect", &another]).expect_status(6);
-    assert!(db.scalar::<bool>("SELECT to_regnamespace('whizbang_operator') IS NULL").await);
+    migrate(
+        &db,
+        &["run", "--reason", "x", "--yes", "--expect", &another],
+    )
+    .expect_status(6);
+    assert!(
+        db.scalar::<bool>("SELECT to_regnamespace('whizbang_operator') IS NULL")
+            .await
+    );
 }
 
 #[tokio::test]
@@ -153,15 +192,25 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let plan = migrate(&db, &["plan"]).expect_status(0);
-    assert!(db.scalar::<bool>("SELECT to_regnamespace('whizbang_operator') IS NULL").await);
+    assert!(
+        db.scalar::<bool>("SELECT to_regnamespace('whizbang_operator') IS NULL")
+            .await
+    );
     psql(&db, &plan.stdout).expect_status(0);
     assert!(up_to_date(&db));
-    assert_eq!(run(&db, &[]).expect_status(0).json()["summary"]["matched"].as_u64(), Some(0));
+    assert_eq!(
+        run(&db, &[]).expect_status(0).json()["summary"]["matched"].as_u64(),
+        Some(0)
+    );
     screens.add(&migrate(&db, &["plan"]).expect_status(0));
     // Running the plan gives the same schema as `migrate run`.
     let id = db.insert(Row::outbox()).await;
     let words = ["park", "--yes", "--reason", "x"];
-    Whizbang::new(&db).args(words).args([id.to_string()]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(words)
+        .args([id.to_string()])
+        .run()
+        .expect_status(0);
 }
 
 #[tokio::test]
@@ -170,7 +219,10 @@ async fn psql_can_run_a_stand_alone_plan() {
     let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
     psql(&db, &plan.stdout).expect_status(0);
     assert!(up_to_date(&db));
-    Whizbang::new(&db).args(["dlq", "list"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["dlq", "list"])
+        .run()
+        .expect_status(0);
 }
 
 #[tokio::test]
@@ -178,9 +230,14 @@ async fn a_stand_alone_run_serves_an_empty_database() {
     for schema in ["public", "odd name"] {
         let db = TestDatabase::empty().await;
         run(&db, &["--stand-alone", "--schema", schema]).expect_status(0);
-        let home: String = db.scalar("SELECT service FROM whizbang_operator.operations").await;
+        let home: String = db
+            .scalar("SELECT service FROM whizbang_operator.operations")
+            .await;
         assert_eq!(home, schema);
-        Whizbang::new(&db).args(["dlq", "list"]).run().expect_status(0);
+        Whizbang::new(&db)
+            .args(["dlq", "list"])
+            .run()
+            .expect_status(0);
     }
 }
 
@@ -188,11 +245,21 @@ async fn a_stand_alone_run_serves_an_empty_database() {
 async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
     let db = TestDatabase::new(Era::C).await;
     let before = db.checksum_wh_tables().await;
-    let refused = run(&db, &["--stand-alone", "--schema", "another"]).expect_status(6).json();
-    assert_eq!(refused["data"][0]["code"], "whizbang-tables-exist", "{refused}");
+    let refused = run(&db, &["--stand-alone", "--schema", "another"])
+        .expect_status(6)
+        .json();
+    assert_eq!(
+        refused["data"][0]["code"], "whizbang-tables-exist",
+        "{refused}"
+    );
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert!(db.scalar::<bool>("SELECT to_regnamespace('another') IS NULL").await);
-    let recorded: String = db.scalar("SELECT string_agg(state, ',') FROM whizbang_operator.operations").await;
+    assert!(
+        db.scalar::<bool>("SELECT to_regnamespace('another') IS NULL")
+            .await
+    );
+    let recorded: String = db
+        .scalar("SELECT string_agg(state, ',') FROM whizbang_operator.operations")
+        .await;
     assert_eq!(recorded, "refused");
     // Nor is a schema taken over that a service migrates itself.
     db.execute(
@@ -251,7 +318,8 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         let tables = keep_rows(&db).await;
         let before = db.checksum_wh_tables().await;
 
-        db.execute("UPDATE orders.wh_service_instances SET last_heartbeat_at = now()").await;
+        db.execute("UPDATE orders.wh_service_instances SET last_heartbeat_at = now()")
+            .await;
         let refused = run(&db, &["--stand-alone"]).expect_status(6).json();
         assert_eq!(refused["data"][0]["code"], "instances-alive", "{refused}");
         db.execute(
@@ -260,7 +328,9 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         )
         .await;
 
-        let preview = run(&db, &["--stand-alone", "--dry-run"]).expect_status(0).json();
+        let preview = run(&db, &["--stand-alone", "--dry-run"])
+            .expect_status(0)
+            .json();
         screens.add_text("message", &preview["data"][0]["message"]);
         assert_eq!(before, db.checksum_wh_tables().await);
         if by_plan {
@@ -282,18 +352,25 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
             )
             .await;
         let words = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
-        Whizbang::new(&db).args(words).args([letter.to_string()]).run().expect_status(0);
-        Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+        Whizbang::new(&db)
+            .args(words)
+            .args([letter.to_string()])
+            .run()
+            .expect_status(0);
+        Whizbang::new(&db)
+            .args(["audit", "verify"])
+            .run()
+            .expect_status(0);
     }
 }
 
 #[tokio::test]
 async fn an_older_schema_is_upgraded_with_its_records() {
     let db = TestDatabase::new(Era::C).await;
-    let kept =
-        "CREATE TABLE public.kept AS SELECT * FROM whizbang_operator._sqlx_migrations WHERE version = 1";
+    let kept = "CREATE TABLE public.kept AS SELECT * FROM whizbang_operator._sqlx_migrations WHERE version = 1";
     db.execute(kept).await;
-    db.execute("DROP SCHEMA whizbang_operator CASCADE; CREATE SCHEMA whizbang_operator").await;
+    db.execute("DROP SCHEMA whizbang_operator CASCADE; CREATE SCHEMA whizbang_operator")
+        .await;
     let older = concat!(
         "SET search_path = whizbang_operator, pg_temp;",
         include_str!("../../migrations/operator/0001_operations.sql"),
@@ -311,23 +388,42 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     .await;
     let id = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let changes: [&[&str]; 4] =
-        [&["park", &id], &["dlq", "hold", &letter], &["replay", &letter], &["replay", "--all"]];
-    let act =
-        |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).args(["--yes", "--reason", "r"]).run();
+    let changes: [&[&str]; 4] = [
+        &["park", &id],
+        &["dlq", "hold", &letter],
+        &["replay", &letter],
+        &["replay", "--all"],
+    ];
+    let act = |args: &[&str]| {
+        Whizbang::new(&db)
+            .args(args.iter().copied())
+            .args(["--yes", "--reason", "r"])
+            .run()
+    };
     let before = db.checksum_wh_tables().await;
     for change in changes {
         let refused = act(change).expect_status(7);
-        assert!(refused.stderr.contains("whizbang migrate run"), "{change:?}: {}", refused.stderr);
+        assert!(
+            refused.stderr.contains("whizbang migrate run"),
+            "{change:?}: {}",
+            refused.stderr
+        );
     }
     assert_eq!(before, db.checksum_wh_tables().await);
     let look = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
     let refused = look(&["audit", "verify"]).expect_status(7);
-    assert!(refused.stderr.contains("whizbang migrate run"), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains("whizbang migrate run"),
+        "{}",
+        refused.stderr
+    );
     look(&["dlq", "list"]).expect_status(0);
     look(&["message", "show", &id]).expect_status(0);
 
-    assert_eq!(run(&db, &[]).expect_status(0).json()["summary"]["done"].as_u64(), Some(migrations() - 1));
+    assert_eq!(
+        run(&db, &[]).expect_status(0).json()["summary"]["done"].as_u64(),
+        Some(migrations() - 1)
+    );
     look(&["audit", "verify"]).expect_status(0);
     act(&["park", &id]).expect_status(0);
     look(&["audit", "verify"]).expect_status(0);
@@ -339,13 +435,20 @@ async fn an_older_schema_is_upgraded_with_its_records() {
 async fn a_newer_or_edited_migration_stops_everything() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'").await;
+    db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'")
+        .await;
     screens.add(&run(&db, &[]).expect_status(7));
-    db.execute("UPDATE whizbang_operator._sqlx_migrations SET version = 9000 WHERE version = 1").await;
+    db.execute("UPDATE whizbang_operator._sqlx_migrations SET version = 9000 WHERE version = 1")
+        .await;
     screens.add(&run(&db, &[]).expect_status(7));
     migrate(&db, &["plan"]).expect_status(7);
-    let states = migrate(&db, &["status", "-o", "csv"]).expect_status(0).stdout;
-    assert!(states.contains("pending") && states.contains("unknown"), "{states}");
+    let states = migrate(&db, &["status", "-o", "csv"])
+        .expect_status(0)
+        .stdout;
+    assert!(
+        states.contains("pending") && states.contains("unknown"),
+        "{states}"
+    );
 }
 
 #[tokio::test]
@@ -355,12 +458,22 @@ async fn run_refuses_a_pooler() {
     let db = TestDatabase::empty().await;
     let pooler = Pooler::new(&db);
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", pooler.url());
-    let output = program.args(["migrate", "run", "--yes", "--reason", "x"]).run().expect_status(78);
+    let output = program
+        .args(["migrate", "run", "--yes", "--reason", "x"])
+        .run()
+        .expect_status(78);
     screens.add(&output);
 
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", pooler.url());
-    let preview = program.args(["migrate", "run", "--dry-run", "--reason", "x"]).run().expect_status(0);
-    assert!(!preview.stderr.contains("--yes"), "the real run would be refused: {}", preview.stderr);
+    let preview = program
+        .args(["migrate", "run", "--dry-run", "--reason", "x"])
+        .run()
+        .expect_status(0);
+    assert!(
+        !preview.stderr.contains("--yes"),
+        "the real run would be refused: {}",
+        preview.stderr
+    );
 }
 
 #[tokio::test]
@@ -368,7 +481,12 @@ async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
     let mut screens = Screens::new();
     let mut preview = |program: Whizbang, args: &[&str]| {
         let dry = ["migrate", "run", "--dry-run", "--reason", "x"];
-        let told = program.args(dry).args(args.iter().copied()).run().expect_status(0).stderr;
+        let told = program
+            .args(dry)
+            .args(args.iter().copied())
+            .run()
+            .expect_status(0)
+            .stderr;
         screens.add_text(&[&dry, args].concat().join(" "), &told);
         told
     };
@@ -379,7 +497,10 @@ async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
     let told = preview(Whizbang::new(&db).by_owner(), &["--expect", "70"]);
     assert!(!asks(&told), "{told}");
     let db = TestDatabase::new(Era::C).await;
-    let told = preview(Whizbang::new(&db).by_owner(), &["--stand-alone", "--schema", "another"]);
+    let told = preview(
+        Whizbang::new(&db).by_owner(),
+        &["--stand-alone", "--schema", "another"],
+    );
     assert!(!asks(&told), "{told}");
     let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(!asks(&told), "{told}");
@@ -392,11 +513,22 @@ async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
     let proxy = Proxy::to(&db.tcp_url());
     proxy.lose_the_answer_to_commit();
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
-    let output = program.args(["migrate", "run", "--yes", "--reason", "set up"]).run().expect_status(8);
+    let output = program
+        .args(["migrate", "run", "--yes", "--reason", "set up"])
+        .run()
+        .expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
     assert!(up_to_date(&db));
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
-    assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
+    assert!(
+        output
+            .stderr
+            .contains(&format!("whizbang audit show {operation}")),
+        "{}",
+        output.stderr
+    );
 }
 
 #[tokio::test]
@@ -404,14 +536,25 @@ async fn run_without_the_privilege_names_the_plan() {
     let db = TestDatabase::empty().await;
     let (_, url) = db.create_role().await;
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", url);
-    let output = program.args(["migrate", "run", "--yes", "--reason", "x"]).run().expect_status(9);
-    assert!(output.stderr.contains("whizbang migrate plan"), "{}", output.stderr);
+    let output = program
+        .args(["migrate", "run", "--yes", "--reason", "x"])
+        .run()
+        .expect_status(9);
+    assert!(
+        output.stderr.contains("whizbang migrate plan"),
+        "{}",
+        output.stderr
+    );
 }
 
 #[tokio::test]
 async fn grants_quote_what_they_name() {
     let db = TestDatabase::new(Era::C).await;
     let output = migrate(&db, &["grants", "--role", "on\"call; --"]).expect_status(0);
-    assert!(output.stdout.contains("TO \"on\"\"call; --\";"), "{}", output.stdout);
+    assert!(
+        output.stdout.contains("TO \"on\"\"call; --\";"),
+        "{}",
+        output.stdout
+    );
     migrate(&db, &["grants", "--role", " "]).expect_status(2);
 }

@@ -6,14 +6,28 @@ use std::process::Command;
 /// All that it prints when it is started by `name`.
 fn printed(name: &str, line: &str) -> String {
     let mut program = Command::new(env!("CARGO_BIN_EXE_whizbang"));
-    let output = program.arg0(name).args(line.split_whitespace()).env_clear().output().unwrap();
+    let output = program
+        .arg0(name)
+        .args(line.split_whitespace())
+        .env_clear()
+        .output()
+        .unwrap();
     // Manual pages escape hyphens.
-    String::from_utf8([output.stdout, output.stderr].concat()).unwrap().replace(r"\-", "-")
+    String::from_utf8([output.stdout, output.stderr].concat())
+        .unwrap()
+        .replace(r"\-", "-")
 }
 
 #[test]
 fn whatever_is_printed_names_the_program_as_it_was_started() {
-    let lines = ["--version", "-h", "replay --help", "help all", "dlq lisst", "--profile demo dlq list"];
+    let lines = [
+        "--version",
+        "-h",
+        "replay --help",
+        "help all",
+        "dlq lisst",
+        "--profile demo dlq list",
+    ];
     for line in lines.into_iter().chain(["man", "man dlq list"]) {
         let text = printed("/usr/bin/whizbang-ops", line);
         assert!(text.contains("whizbang-ops "), "{line}: {text}");

@@ -13,21 +13,34 @@ const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_
     operator_notes = concat_ws(E'\\n', operator_notes, 'auto-settled by maintenance: no events')";
 
 fn json(db: &TestDatabase, args: &[&str]) -> Value {
-    Whizbang::new(db).args(args.iter().copied()).args(["-o", "json"]).run().json()
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(["-o", "json"])
+        .run()
+        .json()
 }
 
 #[tokio::test]
 async fn a_settled_dead_letter_is_not_shown_as_replayed() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
-    let id = db.insert(DeadLetter::perspective().at("-10m")).await.to_string();
+    let id = db
+        .insert(DeadLetter::perspective().at("-10m"))
+        .await
+        .to_string();
     db.execute(SETTLE).await;
     let shown = json(&db, &["dlq", "show", &id])["data"][0].clone();
-    assert_eq!((&shown["status"], &shown["never_ran"]), (&"recovered".into(), &true.into()));
+    assert_eq!(
+        (&shown["status"], &shown["never_ran"]),
+        (&"recovered".into(), &true.into())
+    );
     for args in [&["message", "show", &id][..], &["find", &id]] {
         screens.add_text(&args.join(" "), format!("{:#}", json(&db, args)["data"]));
     }
-    assert_eq!(json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"], 1);
+    assert_eq!(
+        json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"],
+        1
+    );
 }
 
 #[tokio::test]
@@ -35,16 +48,29 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
     let db = TestDatabase::new(Era::EPlus).await;
     let stream = uuid::Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let id = db.insert(DeadLetter::perspective().stream(stream).event(event).status(2)).await.to_string();
+    let id = db
+        .insert(
+            DeadLetter::perspective()
+                .stream(stream)
+                .event(event)
+                .status(2),
+        )
+        .await
+        .to_string();
     Whizbang::new(&db)
         .args(["dlq", "retry-by-service", &id, "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
-    let operation: String = db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let operation: String = db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await;
     db.execute(SETTLE).await;
     let outcome = json(&db, &["operation", "watch", &operation]);
     assert_eq!(
-        (&outcome["summary"]["refused"], &outcome["summary"]["settled"]),
+        (
+            &outcome["summary"]["refused"],
+            &outcome["summary"]["settled"]
+        ),
         (&1.into(), &0.into()),
         "{outcome}"
     );

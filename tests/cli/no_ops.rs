@@ -16,7 +16,10 @@ on_every_era!(
 );
 
 fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words).args(["--reason", "nightly", "--yes", "-o", "json"]).run()
+    Whizbang::new(db)
+        .args(words)
+        .args(["--reason", "nightly", "--yes", "-o", "json"])
+        .run()
 }
 
 /// The numbers of matched and of changed items of a successful run.
@@ -27,7 +30,12 @@ fn counts(output: Output) -> Value {
 }
 
 async fn give_up_120(db: &TestDatabase) {
-    db.insert(DeadLetter::alone().status(4).column("operator_disposition", 3)).await;
+    db.insert(
+        DeadLetter::alone()
+            .status(4)
+            .column("operator_disposition", 3),
+    )
+    .await;
     db.execute(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid()))).*
@@ -38,12 +46,23 @@ async fn give_up_120(db: &TestDatabase) {
 
 async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: TestDatabase) {
     give_up_120(&db).await;
-    db.execute("UPDATE whizbang_operator.policy SET over_items = 50").await;
+    db.execute("UPDATE whizbang_operator.policy SET over_items = 50")
+        .await;
 
-    for limit in [&[][..], &["--max-items", "1"], &["--expect", "1"], &["--expect", "121"]] {
+    for limit in [
+        &[][..],
+        &["--max-items", "1"],
+        &["--expect", "1"],
+        &["--expect", "121"],
+    ] {
         db.insert(DeadLetter::alone()).await;
-        assert_eq!(counts(change(&db, &[&["replay", "--all"], limit].concat())), json!([1, 1]), "{limit:?}");
-        db.execute("DELETE FROM wh_outbox; DELETE FROM wh_dead_letters WHERE recovery_status <> 4").await;
+        assert_eq!(
+            counts(change(&db, &[&["replay", "--all"], limit].concat())),
+            json!([1, 1]),
+            "{limit:?}"
+        );
+        db.execute("DELETE FROM wh_outbox; DELETE FROM wh_dead_letters WHERE recovery_status <> 4")
+            .await;
     }
 
     db.insert(DeadLetter::alone()).await;
@@ -56,10 +75,13 @@ async fn what_a_flag_or_a_status_brings_in_still_counts() {
     give_up_120(&db).await;
 
     change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
-    let asked_for = change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
+    let asked_for =
+        change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
     assert_eq!(asked_for.json()["data"][0]["code"], "given-up");
 
-    let ignored = Whizbang::new(&db).args(["replay", "--all", "--reason", "nightly", "--yes"]).run();
+    let ignored = Whizbang::new(&db)
+        .args(["replay", "--all", "--reason", "nightly", "--yes"])
+        .run();
     Screens::new().add(&ignored.expect_status(0));
 }
 
@@ -89,8 +111,12 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
 async fn a_row_that_is_parked_until_a_time_is_still_unparked() {
     let db = TestDatabase::new(Era::C).await;
     let parked = db.insert(Row::outbox()).await;
-    db.insert(Row::outbox().failed("boom").scheduled_in("1h")).await;
+    db.insert(Row::outbox().failed("boom").scheduled_in("1h"))
+        .await;
     change(&db, &["park", &parked.to_string(), "--until", "+2h"]).expect_status(0);
 
-    assert_eq!(counts(change(&db, &["unpark", "--all", "--expect", "2"])), json!([1, 1]));
+    assert_eq!(
+        counts(change(&db, &["unpark", "--all", "--expect", "2"])),
+        json!([1, 1])
+    );
 }

@@ -15,8 +15,20 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     let mut screens = Screens::new();
     let message = db.insert(Row::outbox()).await.to_string();
     let run = |args: &[&str]| {
-        let why = ["--yes", "--reason", "broker was down", "--ticket", "OPS-7", "--actor", "ana"];
-        Whizbang::new(&db).args(args.iter().copied()).args(why).run().expect_status(0)
+        let why = [
+            "--yes",
+            "--reason",
+            "broker was down",
+            "--ticket",
+            "OPS-7",
+            "--actor",
+            "ana",
+        ];
+        Whizbang::new(&db)
+            .args(args.iter().copied())
+            .args(why)
+            .run()
+            .expect_status(0)
     };
     run(&["promote", &message, "--generation", "1"]);
     run(&["dlq", "unhold", &message]);
@@ -25,16 +37,29 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     run(&["dlq", "note", &message, "they answered"]);
     let source: Uuid = message.parse().unwrap();
     let newer = db.insert(DeadLetter::alone().source(source).at("5m")).await;
-    run(&["replay", &newer.to_string(), "--supersede-older", "--assume-own"]);
+    run(&[
+        "replay",
+        &newer.to_string(),
+        "--supersede-older",
+        "--assume-own",
+    ]);
 
     let notes: String = db
-        .scalar(&format!("SELECT operator_notes FROM wh_dead_letters WHERE dead_letter_id <> '{newer}'"))
+        .scalar(&format!(
+            "SELECT operator_notes FROM wh_dead_letters WHERE dead_letter_id <> '{newer}'"
+        ))
         .await;
     let lines: Vec<&str> = notes
         .lines()
         .map(|line| {
             let (time, rest) = line.split_once(' ').unwrap();
-            assert_eq!(chrono::DateTime::parse_from_rfc3339(time).unwrap().offset().local_minus_utc(), 0);
+            assert_eq!(
+                chrono::DateTime::parse_from_rfc3339(time)
+                    .unwrap()
+                    .offset()
+                    .local_minus_utc(),
+                0
+            );
             assert!(time.ends_with('Z'), "{line}");
             rest
         })

@@ -25,18 +25,32 @@ impl Webhook {
     fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/{SECRET}", listener.local_addr().unwrap());
-        let webhook = Self { url, posts: Arc::default(), answers: Arc::default() };
+        let webhook = Self {
+            url,
+            posts: Arc::default(),
+            answers: Arc::default(),
+        };
         let (posts, answers) = (Arc::clone(&webhook.posts), Arc::clone(&webhook.answers));
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten().map(BufReader::new) {
-                let headers: Vec<String> =
-                    stream.by_ref().lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
-                let length = headers
-                    .iter()
-                    .find_map(|line| line.to_lowercase().strip_prefix("content-length: ")?.parse().ok());
+                let headers: Vec<String> = stream
+                    .by_ref()
+                    .lines()
+                    .map(Result::unwrap)
+                    .take_while(|line| !line.is_empty())
+                    .collect();
+                let length = headers.iter().find_map(|line| {
+                    line.to_lowercase()
+                        .strip_prefix("content-length: ")?
+                        .parse()
+                        .ok()
+                });
                 let mut body = vec![0; length.unwrap()];
                 stream.read_exact(&mut body).unwrap();
-                posts.lock().unwrap().push(serde_json::from_slice(&body).unwrap());
+                posts
+                    .lock()
+                    .unwrap()
+                    .push(serde_json::from_slice(&body).unwrap());
                 let answer = answers.lock().unwrap().pop_front().unwrap_or("200 OK");
                 write!(
                     stream.get_mut(),
@@ -50,23 +64,42 @@ impl Webhook {
 
     /// Runs a command, and returns its output with what it posted.
     fn run(&self, program: Whizbang, format: &str, args: &[&str]) -> (Output, Vec<Value>) {
-        let config = format!("[notify.team]\nurl_command = 'echo {}'\nformat = '{format}'", self.url);
-        let output = program.config(&config).args(args).args(["--notify", "team", "-vv"]).run();
-        assert!(!format!("{}{}", output.stdout, output.stderr).contains(SECRET), "{}", output.stderr);
+        let config = format!(
+            "[notify.team]\nurl_command = 'echo {}'\nformat = '{format}'",
+            self.url
+        );
+        let output = program
+            .config(&config)
+            .args(args)
+            .args(["--notify", "team", "-vv"])
+            .run();
+        assert!(
+            !format!("{}{}", output.stdout, output.stderr).contains(SECRET),
+            "{}",
+            output.stderr
+        );
         (output, std::mem::take(&mut self.posts.lock().unwrap()))
     }
 
     /// Checks the dead letters, and returns the exit code with the events that were posted.
     fn check(&self, program: Whizbang) -> (i32, Vec<Value>) {
         let (output, posts) = self.run(program, "json", &["check", "dead-letters"]);
-        (output.status, posts.iter().map(|post| post["event"].clone()).collect())
+        (
+            output.status,
+            posts.iter().map(|post| post["event"].clone()).collect(),
+        )
     }
 }
 
 async fn add_dead_letters(db: &TestDatabase, count: usize) {
     let envelope = json!({"event_data": {"card": "PAYLOAD"}, "scope": {"t": "<!channel> acme"}});
     for _ in 0..count {
-        db.insert(DeadLetter::outbox().status(2).column("envelope", envelope.clone())).await;
+        db.insert(
+            DeadLetter::outbox()
+                .status(2)
+                .column("envelope", envelope.clone()),
+        )
+        .await;
     }
 }
 
@@ -74,25 +107,42 @@ async fn add_dead_letters(db: &TestDatabase, count: usize) {
 async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
     let db = TestDatabase::new(Era::EPlus).await;
     let (role, url) = db.create_role().await;
-    let grants =
-        Whizbang::new(&db).by_owner().args(["migrate", "grants", "--read-only", "--role", &role]).run();
+    let grants = Whizbang::new(&db)
+        .by_owner()
+        .args(["migrate", "grants", "--read-only", "--role", &role])
+        .run();
     db.psql(&grants.stdout).expect_status(0);
-    let (webhook, reader) =
-        (Webhook::start(), || Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url));
+    let (webhook, reader) = (Webhook::start(), || {
+        Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url)
+    });
     assert_eq!(webhook.check(reader()), (0, vec![]));
     add_dead_letters(&db, 2).await;
     let (_, posts) = webhook.run(reader(), "json", &["check", "dead-letters"]);
-    assert_eq!(posts[0]["problems"][0]["command"], "whizbang dlq groups --status needs-decision");
-    assert_eq!(posts[0]["tenants"], json!([{"tenant": "<!channel> acme", "dead_letters": 2}]));
+    assert_eq!(
+        posts[0]["problems"][0]["command"],
+        "whizbang dlq groups --status needs-decision"
+    );
+    assert_eq!(
+        posts[0]["tenants"],
+        json!([{"tenant": "<!channel> acme", "dead_letters": 2}])
+    );
     add_dead_letters(&db, 1).await;
     assert_eq!(webhook.check(reader()), (1, vec![]));
-    assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![json!("problem")]), "each role has its own state");
+    assert_eq!(
+        webhook.check(Whizbang::new(&db)),
+        (1, vec![json!("problem")]),
+        "each role has its own state"
+    );
     add_dead_letters(&db, 1).await;
     assert_eq!(webhook.check(reader()), (1, vec![json!("worse")]));
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(webhook.check(reader()), (0, vec![json!("resolved")]));
     assert_eq!(webhook.check(reader()), (0, vec![]));
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -109,18 +159,44 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     let (output, _) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
     assert!(
         output.stdout.starts_with("WHIZBANG WARNING")
-            && output.stderr.contains("could not post to team: the webhook answered 500")
+            && output
+                .stderr
+                .contains("could not post to team: the webhook answered 500")
     );
-    assert_eq!(webhook.check(Whizbang::new(&db)).1.len(), 1, "a redirect is not followed");
-    assert_eq!(webhook.check(Whizbang::new(&db)).1.len(), 2, "a short wait is within the run");
-    assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![]), "a long wait outlasts it");
-    db.execute("UPDATE whizbang_operator.notifications SET posted = posted || '{\"not_before\": 0}'").await;
-    assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![json!("problem")]));
+    assert_eq!(
+        webhook.check(Whizbang::new(&db)).1.len(),
+        1,
+        "a redirect is not followed"
+    );
+    assert_eq!(
+        webhook.check(Whizbang::new(&db)).1.len(),
+        2,
+        "a short wait is within the run"
+    );
+    assert_eq!(
+        webhook.check(Whizbang::new(&db)),
+        (1, vec![]),
+        "a long wait outlasts it"
+    );
+    db.execute(
+        "UPDATE whizbang_operator.notifications SET posted = posted || '{\"not_before\": 0}'",
+    )
+    .await;
+    assert_eq!(
+        webhook.check(Whizbang::new(&db)),
+        (1, vec![json!("problem")])
+    );
     assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![]));
     for (check, status) in [("dead-letters", 1), ("backlog", 0)] {
-        let unknown =
-            Whizbang::new(&db).args(["check", check, "--notify", "typo"]).run().expect_status(status);
-        assert!(unknown.stderr.contains("has no [notify.typo]"), "{}", unknown.stderr);
+        let unknown = Whizbang::new(&db)
+            .args(["check", check, "--notify", "typo"])
+            .run()
+            .expect_status(status);
+        assert!(
+            unknown.stderr.contains("has no [notify.typo]"),
+            "{}",
+            unknown.stderr
+        );
     }
 }
 
@@ -130,11 +206,26 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
     assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("problem")]);
-    let acknowledge =
-        ["check", "--ack", "dead-letters", "--until", "+1h", "--reason", "known", "--actor", "ada"];
+    let acknowledge = [
+        "check",
+        "--ack",
+        "dead-letters",
+        "--until",
+        "+1h",
+        "--reason",
+        "known",
+        "--actor",
+        "ada",
+    ];
     Whizbang::new(&db).args(acknowledge).run().expect_status(0);
     let (_, posts) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
-    assert!(posts[0]["notes"][0].as_str().unwrap().contains("acknowledged by ada"), "{posts:?}");
+    assert!(
+        posts[0]["notes"][0]
+            .as_str()
+            .unwrap()
+            .contains("acknowledged by ada"),
+        "{posts:?}"
+    );
 }
 
 #[tokio::test]
@@ -142,14 +233,27 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let folder = tempfile::tempdir().unwrap();
     let (file, seen) = (folder.path().join("page.toml"), folder.path().join("seen"));
-    let step =
-        format!("[[step]]\nname = 'page'\nrun = ['dlq', 'list', '--fail-if-new', '{}']", seen.display());
+    let step = format!(
+        "[[step]]\nname = 'page'\nrun = ['dlq', 'list', '--fail-if-new', '{}']",
+        seen.display()
+    );
     std::fs::write(&file, step).unwrap();
     let webhook = Webhook::start();
-    let run = || webhook.run(Whizbang::new(&db), "json", &["runbook", file.to_str().unwrap()]).1;
+    let run = || {
+        webhook
+            .run(
+                Whizbang::new(&db),
+                "json",
+                &["runbook", file.to_str().unwrap()],
+            )
+            .1
+    };
     for _ in 0..2 {
         add_dead_letters(&db, 1).await;
-        assert_eq!(run()[0]["problems"][0]["command"], "whizbang dlq list --fail-if-found");
+        assert_eq!(
+            run()[0]["problems"][0]["command"],
+            "whizbang dlq list --fail-if-found"
+        );
     }
     assert_eq!(run(), Vec::<Value>::new());
 }
@@ -158,14 +262,27 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
 async fn without_stored_state_every_run_posts_and_says_so() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
-    db.execute("DROP FUNCTION whizbang_operator.notification_state").await;
+    db.execute("DROP FUNCTION whizbang_operator.notification_state")
+        .await;
     let webhook = Webhook::start();
-    let down =
-        || Whizbang::without_database().env("WHIZBANG_DATABASE_URL", "postgres://ann:pw@127.0.0.1:1/x");
-    for (program, status) in [(Whizbang::new(&db), 1), (Whizbang::new(&db), 1), (down(), 3), (down(), 3)] {
+    let down = || {
+        Whizbang::without_database().env("WHIZBANG_DATABASE_URL", "postgres://ann:pw@127.0.0.1:1/x")
+    };
+    for (program, status) in [
+        (Whizbang::new(&db), 1),
+        (Whizbang::new(&db), 1),
+        (down(), 3),
+        (down(), 3),
+    ] {
         let (output, posts) = webhook.run(program, "json", &["check", "dead-letters"]);
         assert!(output.expect_status(status).stderr.contains("on every run"));
-        assert!(posts[0]["notes"][0].as_str().unwrap().contains("on every run"), "{posts:?}");
+        assert!(
+            posts[0]["notes"][0]
+                .as_str()
+                .unwrap()
+                .contains("on every run"),
+            "{posts:?}"
+        );
     }
 }
 
@@ -173,22 +290,45 @@ async fn without_stored_state_every_run_posts_and_says_so() {
 async fn text_from_the_database_stays_text_and_payloads_stay_home() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_dead_letters(&db, 1).await;
-    let hold = ["dlq", "hold", "--all", "--yes", "--reason", "<!here> [x](y) password=hunter2"];
+    let hold = [
+        "dlq",
+        "hold",
+        "--all",
+        "--yes",
+        "--reason",
+        "<!here> [x](y) password=hunter2",
+    ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
     let webhook = Webhook::start();
-    let slack = webhook.run(Whizbang::new(&db), "slack", &["report"]).1.remove(0).to_string();
+    let slack = webhook
+        .run(Whizbang::new(&db), "slack", &["report"])
+        .1
+        .remove(0)
+        .to_string();
     assert!(
-        slack.contains("&lt;!channel&gt; acme") && slack.contains("&lt;!here&gt;") && !slack.contains("<!"),
+        slack.contains("&lt;!channel&gt; acme")
+            && slack.contains("&lt;!here&gt;")
+            && !slack.contains("<!"),
         "{slack}"
     );
-    let teams = webhook.run(Whizbang::new(&db), "teams", &["report"]).1.remove(0);
-    let blocks = teams["attachments"][0]["content"]["body"].as_array().unwrap();
+    let teams = webhook
+        .run(Whizbang::new(&db), "teams", &["report"])
+        .1
+        .remove(0);
+    let blocks = teams["attachments"][0]["content"]["body"]
+        .as_array()
+        .unwrap();
     assert!(
-        blocks.iter().all(|block| block["inlines"][0]["type"] == "TextRun")
+        blocks
+            .iter()
+            .all(|block| block["inlines"][0]["type"] == "TextRun")
             && teams.to_string().contains("[x](y)")
     );
     for secret in ["PAYLOAD", "hunter2"] {
-        assert!(!slack.contains(secret) && !teams.to_string().contains(secret), "{slack}");
+        assert!(
+            !slack.contains(secret) && !teams.to_string().contains(secret),
+            "{slack}"
+        );
     }
 }
 
@@ -204,8 +344,19 @@ async fn a_runbook_posts_the_step_that_failed() {
     )
     .unwrap();
     let webhook = Webhook::start();
-    let run = || webhook.run(Whizbang::new(&db), "json", &["runbook", file.to_str().unwrap()]).1;
-    assert_eq!(run()[0]["problems"][0]["command"], "whizbang dlq list --fail-if-found");
+    let run = || {
+        webhook
+            .run(
+                Whizbang::new(&db),
+                "json",
+                &["runbook", file.to_str().unwrap()],
+            )
+            .1
+    };
+    assert_eq!(
+        run()[0]["problems"][0]["command"],
+        "whizbang dlq list --fail-if-found"
+    );
     assert_eq!(run(), Vec::<Value>::new());
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(run()[0]["event"], "resolved");

@@ -17,13 +17,17 @@ fn whizbang(db: &TestDatabase, line: &str) -> Whizbang {
 }
 
 fn rows(db: &TestDatabase, line: &str) -> Vec<Value> {
-    let output = whizbang(db, line).args(["-o", "json"]).run().expect_status(0);
+    let output = whizbang(db, line)
+        .args(["-o", "json"])
+        .run()
+        .expect_status(0);
     output.json()["data"].as_array().unwrap().clone()
 }
 
 /// Sets a parameter for new sessions.
 async fn set(db: &TestDatabase, setting: &str) {
-    db.execute(&format!("ALTER DATABASE {} SET {setting}", db.name())).await;
+    db.execute(&format!("ALTER DATABASE {} SET {setting}", db.name()))
+        .await;
 }
 
 /// Relabels a database. Its contents are ASCII, which is valid in every encoding.
@@ -74,10 +78,23 @@ async fn an_invalid_byte_hides_no_dead_letter() {
     }
     // An export is exact or fails.
     let export = whizbang(&db, "dlq export").run().expect_status(1);
-    assert!(export.stderr.contains(&odd.to_string()), "{}", export.stderr);
+    assert!(
+        export.stderr.contains(&odd.to_string()),
+        "{}",
+        export.stderr
+    );
     let doctor = rows(&db, "doctor");
-    let encoding = doctor.iter().find(|row| row["check"] == "encoding").unwrap();
-    assert!(encoding["finding"].as_str().unwrap().contains(&odd.to_string()), "{encoding}");
+    let encoding = doctor
+        .iter()
+        .find(|row| row["check"] == "encoding")
+        .unwrap();
+    assert!(
+        encoding["finding"]
+            .as_str()
+            .unwrap()
+            .contains(&odd.to_string()),
+        "{encoding}"
+    );
 }
 
 #[tokio::test]
@@ -86,9 +103,14 @@ async fn our_sql_works_in_other_encodings() {
     for encoding in ["LATIN1", "KOI8R"] {
         let db = in_encoding(encoding).await;
         let id = db.insert(DeadLetter::alone().error("timeout")).await;
-        whizbang(&db, "invariant check none").config(config).run().expect_status(0);
+        whizbang(&db, "invariant check none")
+            .config(config)
+            .run()
+            .expect_status(0);
         assert_eq!(rows(&db, "dlq list --error-contains timeout").len(), 1);
-        whizbang(&db, &format!("replay {id} --reason fixed --yes")).run().expect_status(0);
+        whizbang(&db, &format!("replay {id} --reason fixed --yes"))
+            .run()
+            .expect_status(0);
     }
 }
 
@@ -96,36 +118,60 @@ async fn our_sql_works_in_other_encodings() {
 async fn text_filters_work_under_a_nondeterministic_collation() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::alone().error("timeout")).await;
-    db.insert(Row::outbox().attempts(20).failed("timeout")).await;
+    db.insert(Row::outbox().attempts(20).failed("timeout"))
+        .await;
     db.execute("CREATE COLLATION loose (provider = icu, locale = 'en-u-ks-primary', deterministic = false)")
         .await;
-    for (table, error) in
-        [("wh_dead_letters", "error_text"), ("wh_dead_letters", "operator_notes"), ("wh_outbox", "error")]
-    {
+    for (table, error) in [
+        ("wh_dead_letters", "error_text"),
+        ("wh_dead_letters", "operator_notes"),
+        ("wh_outbox", "error"),
+    ] {
         for column in [error, "message_type", "destination"] {
-            db.execute(&format!("ALTER TABLE {table} ALTER {column} TYPE text COLLATE {SCHEMA}.loose")).await;
+            db.execute(&format!(
+                "ALTER TABLE {table} ALTER {column} TYPE text COLLATE {SCHEMA}.loose"
+            ))
+            .await;
         }
     }
     for list in ["dlq list", "dlq groups", "poison list"] {
-        for filter in ["--error-contains timeout", "--error-matches time.ut", "--type *Order*"] {
-            assert_eq!(rows(&db, &format!("{list} {filter}")).len(), 1, "{list} {filter}");
+        for filter in [
+            "--error-contains timeout",
+            "--error-matches time.ut",
+            "--type *Order*",
+        ] {
+            assert_eq!(
+                rows(&db, &format!("{list} {filter}")).len(),
+                1,
+                "{list} {filter}"
+            );
         }
     }
     assert_eq!(rows(&db, "find timeout").len(), 2);
     for verb in ["dlq hold", "dlq unhold", "replay"] {
-        whizbang(&db, &format!("{verb} {id} --reason test --yes")).run().expect_status(0);
+        whizbang(&db, &format!("{verb} {id} --reason test --yes"))
+            .run()
+            .expect_status(0);
     }
 }
 
 #[tokio::test]
 async fn backslashes_mean_the_same_without_standard_conforming_strings() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let grants = || whizbang(&db, "migrate grants --role someone").run().expect_status(0).stdout;
+    let grants = || {
+        whizbang(&db, "migrate grants --role someone")
+            .run()
+            .expect_status(0)
+            .stdout
+    };
     let before = grants();
     set(&db, "standard_conforming_strings = off").await;
     assert_eq!(grants(), before);
     let config = "[[invariant]]\nname = 'plain'\nquery = 'SELECT 1 AS key FROM pg_settings WHERE name = $$standard_conforming_strings$$ AND setting = $$off$$'";
-    whizbang(&db, "invariant check plain").config(config).run().expect_status(0);
+    whizbang(&db, "invariant check plain")
+        .config(config)
+        .run()
+        .expect_status(0);
 }
 
 #[tokio::test]
@@ -145,10 +191,12 @@ async fn an_answer_survives_the_idle_session_timeout() {
 #[tokio::test]
 async fn loops_outlast_a_restart_of_the_server() {
     let db = TestDatabase::on_private_server(Era::EPlus).await;
-    let config = "[[invariant]]\nname = 'none'\nquery = 'SELECT message_id::text AS key FROM wh_outbox'";
-    for (line, result) in
-        [("watch --every 1s", "\"service\""), ("invariant check none --every 1s", "\"verdict\"")]
-    {
+    let config =
+        "[[invariant]]\nname = 'none'\nquery = 'SELECT message_id::text AS key FROM wh_outbox'";
+    for (line, result) in [
+        ("watch --every 1s", "\"service\""),
+        ("invariant check none --every 1s", "\"verdict\""),
+    ] {
         let command = whizbang(&db, line).args(["-o", "ndjson"]).config(config);
         let mut terminal = command.spawn_on_terminal();
         terminal.expect(result);
@@ -166,15 +214,29 @@ async fn a_failed_edit_keeps_the_text() {
     let kept = |editor: &str| -> (Output, String) {
         let folder = tempfile::tempdir().unwrap();
         let edit = whizbang(&db, &format!("dlq edit {id} --reason typo --yes"));
-        let output = edit.env("VISUAL", editor).env("TMPDIR", folder.path()).spawn_on_terminal().finish();
-        let draft =
-            std::fs::read_dir(folder.path()).unwrap().next().unwrap().unwrap().path().join("body.json");
-        assert!(output.stdout.contains(draft.to_str().unwrap()), "{output:?}");
+        let output = edit
+            .env("VISUAL", editor)
+            .env("TMPDIR", folder.path())
+            .spawn_on_terminal()
+            .finish();
+        let draft = std::fs::read_dir(folder.path())
+            .unwrap()
+            .next()
+            .unwrap()
+            .unwrap()
+            .path()
+            .join("body.json");
+        assert!(
+            output.stdout.contains(draft.to_str().unwrap()),
+            "{output:?}"
+        );
         (output, std::fs::read_to_string(draft).unwrap())
     };
     // The first body lacks a part of the envelope, and the second editor fails after saving.
-    for (editor, status) in [(r#"echo '{"p": 1}' >"#, 2), (r#"f() { echo '{"p": 1}' > "$1"; false; }; f"#, 5)]
-    {
+    for (editor, status) in [
+        (r#"echo '{"p": 1}' >"#, 2),
+        (r#"f() { echo '{"p": 1}' > "$1"; false; }; f"#, 5),
+    ] {
         let (output, text) = kept(editor);
         assert_eq!((output.status, text.trim()), (status, r#"{"p": 1}"#));
     }

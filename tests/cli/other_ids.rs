@@ -27,9 +27,16 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
 /// Runs the first backquoted command on standard error, as printed.
 #[track_caller]
 fn follow(db: &TestDatabase, output: &Output) -> Output {
-    let command =
-        output.stderr.split('`').nth(1).unwrap_or_else(|| panic!("no command in {}", output.stderr));
-    let words: Vec<&str> = command.strip_prefix("whizbang ").unwrap().split(' ').collect();
+    let command = output
+        .stderr
+        .split('`')
+        .nth(1)
+        .unwrap_or_else(|| panic!("no command in {}", output.stderr));
+    let words: Vec<&str> = command
+        .strip_prefix("whizbang ")
+        .unwrap()
+        .split(' ')
+        .collect();
     run(db, &words).expect_status(0)
 }
 
@@ -40,7 +47,11 @@ async fn a_stream_is_not_called_unknown_where_a_message_is_asked_for(db: TestDat
     let shown = run(&db, &["message", "show", &stream.to_string()]).expect_status(6);
     screens.add(&shown);
     assert!(follow(&db, &shown).stdout.contains(&row.to_string()));
-    let refused = run(&db, &["park", &stream.to_string(), "--reason", "r", "--yes"]).expect_status(6);
+    let refused = run(
+        &db,
+        &["park", &stream.to_string(), "--reason", "r", "--yes"],
+    )
+    .expect_status(6);
     screens.add(&refused);
 }
 
@@ -50,25 +61,43 @@ async fn an_unknown_id_is_no_match(db: TestDatabase) {
     for verb in [&["replay"][..], &["park"], &["dlq", "hold"]] {
         let told = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
         screens.add(&told);
-        assert!(told.stdout.contains(&format!("`whizbang find {id}`")), "{}", told.stdout);
+        assert!(
+            told.stdout.contains(&format!("`whizbang find {id}`")),
+            "{}",
+            told.stdout
+        );
     }
 }
 
-async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for(db: TestDatabase) {
+async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for(
+    db: TestDatabase,
+) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     run(&db, &["park", &row, "--reason", "r", "--yes"]).expect_status(0);
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
     let stream = Uuid::now_v7();
     let occurrence = db.insert(Row::outbox().stream(stream)).await;
-    let schedule = db.insert(Row::schedule(1).column("stream_id", stream.to_string())).await;
+    let schedule = db
+        .insert(Row::schedule(1).column("stream_id", stream.to_string()))
+        .await;
     for command in ["blocked", "show"] {
         let shown = run(&db, &["stream", command, &operation.to_string()]).expect_status(6);
         screens.add(&shown);
-        assert!(follow(&db, &shown).stdout.contains(&row), "{}", shown.stderr);
+        assert!(
+            follow(&db, &shown).stdout.contains(&row),
+            "{}",
+            shown.stderr
+        );
         let shown = run(&db, &["stream", command, &schedule.to_string()]).expect_status(6);
         screens.add(&shown);
-        assert!(follow(&db, &shown).stdout.contains(&occurrence.to_string()), "{}", shown.stderr);
+        assert!(
+            follow(&db, &shown).stdout.contains(&occurrence.to_string()),
+            "{}",
+            shown.stderr
+        );
         let shown = run(&db, &["stream", command, &Uuid::now_v7().to_string()]).expect_status(6);
         screens.add(&shown);
     }
@@ -82,8 +111,22 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
-    run(&db, &["retry", &row.to_string(), "--at", "+2h", "--reason", "r", "--yes"]).expect_status(0);
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
+    run(
+        &db,
+        &[
+            "retry",
+            &row.to_string(),
+            "--at",
+            "+2h",
+            "--reason",
+            "r",
+            "--yes",
+        ],
+    )
+    .expect_status(0);
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
     let of_dead_letters: [&[&str]; 5] = [
         &["dlq", "hold"],
         &["dlq", "unhold"],
@@ -91,7 +134,12 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         &["dlq", "retry-by-service"],
         &["replay"],
     ];
-    let of_rows: [&[&str]; 4] = [&["park"], &["retry"], &["release"], &["promote", "--generation", "g"]];
+    let of_rows: [&[&str]; 4] = [
+        &["park"],
+        &["retry"],
+        &["release"],
+        &["promote", "--generation", "g"],
+    ];
     for id in [stream, dead_stream, event, instance, schedule, operation] {
         for words in of_dead_letters.iter().chain(&of_rows) {
             let id = id.to_string();
@@ -103,34 +151,81 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         screens.add(&shown);
     }
     for words in of_dead_letters {
-        let refused = run(&db, &[words, &[&row.to_string(), "--reason", "r", "--yes"]].concat());
+        let refused = run(
+            &db,
+            &[words, &[&row.to_string(), "--reason", "r", "--yes"]].concat(),
+        );
         screens.add_text(&words.join(" "), refused.expect_status(6).stdout);
     }
-    for words in [["message", "show"], ["stream", "blocked"], ["stream", "show"]] {
+    for words in [
+        ["message", "show"],
+        ["stream", "blocked"],
+        ["stream", "show"],
+    ] {
         let shown = run(&db, &[words[0], words[1], &instance.to_string()]).expect_status(6);
         screens.add(&shown);
     }
-    let elsewhere = ["park", &row.to_string(), "--table", "inbox", "--reason", "r", "--yes"];
+    let elsewhere = [
+        "park",
+        &row.to_string(),
+        "--table",
+        "inbox",
+        "--reason",
+        "r",
+        "--yes",
+    ];
     screens.add(&run(&db, &elsewhere).expect_status(6));
 }
 
 async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
-    run(&db, &["promote", &row, "--generation", "g", "--reason", "bad address", "--yes"]).expect_status(0);
-    let dead: Uuid = db.scalar("SELECT dead_letter_id FROM wh_dead_letters").await;
+    run(
+        &db,
+        &[
+            "promote",
+            &row,
+            "--generation",
+            "g",
+            "--reason",
+            "bad address",
+            "--yes",
+        ],
+    )
+    .expect_status(0);
+    let dead: Uuid = db
+        .scalar("SELECT dead_letter_id FROM wh_dead_letters")
+        .await;
     let dead = dead.to_string();
     let elsewhere = ["replay", &row, "--table", "inbox", "--reason", "r", "--yes"];
-    screens.add_text("replay from the inbox", run(&db, &elsewhere).expect_status(6).stdout);
+    screens.add_text(
+        "replay from the inbox",
+        run(&db, &elsewhere).expect_status(6).stdout,
+    );
     db.execute("DELETE FROM wh_dead_letters").await;
-    let shown = run(&db, &["message", "show", &dead]).expect_status(0).stdout;
-    assert!(shown.contains(&row) && shown.contains("bad address"), "{shown}");
-    for words in [["dlq", "show", &dead], ["dlq", "show", &row], ["stream", "show", &dead]] {
+    let shown = run(&db, &["message", "show", &dead])
+        .expect_status(0)
+        .stdout;
+    assert!(
+        shown.contains(&row) && shown.contains("bad address"),
+        "{shown}"
+    );
+    for words in [
+        ["dlq", "show", &dead],
+        ["dlq", "show", &row],
+        ["stream", "show", &dead],
+    ] {
         let told = run(&db, &words).expect_status(6);
-        assert!(follow(&db, &told).stdout.contains("bad address"), "{}", told.stderr);
+        assert!(
+            follow(&db, &told).stdout.contains("bad address"),
+            "{}",
+            told.stderr
+        );
     }
     for (verb, id) in [("park", &row), ("replay", &dead)] {
-        let refused = run(&db, &[verb, id, "--reason", "r", "--yes"]).expect_status(6).stdout;
+        let refused = run(&db, &[verb, id, "--reason", "r", "--yes"])
+            .expect_status(6)
+            .stdout;
         screens.add_text(verb, refused);
     }
 }
@@ -139,9 +234,19 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let item = db.insert(Row::perspective_event().stream(stream).event(event)).await;
+    let item = db
+        .insert(Row::perspective_event().stream(stream).event(event))
+        .await;
     for verb in ["park", "promote"] {
-        let words = [verb, &event.to_string(), "--reason", "r", "--yes", "-o", "json"];
+        let words = [
+            verb,
+            &event.to_string(),
+            "--reason",
+            "r",
+            "--yes",
+            "-o",
+            "json",
+        ];
         let report = run(&db, &words).expect_status(6).json();
         let message = report["data"][0]["message"].as_str().unwrap();
         assert!(message.contains(&item.to_string()), "{message}");
@@ -151,19 +256,56 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
 
 async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     let good = db.insert(Row::outbox()).await.to_string();
-    let done = db.insert(WorkTable::Outbox.row().parked()).await.to_string();
+    let done = db
+        .insert(WorkTable::Outbox.row().parked())
+        .await
+        .to_string();
     let unknown = Uuid::now_v7().to_string();
-    let words = |last| ["park", &good, &done, &unknown, "--reason", "r", "-o", "ids", last];
+    let words = |last| {
+        [
+            "park", &good, &done, &unknown, "--reason", "r", "-o", "ids", last,
+        ]
+    };
     // A pipe into the next verb acts on what this one did, or would do.
-    assert_eq!(run(&db, &words("--dry-run")).expect_status(0).stdout, format!("{good}\n"));
-    assert_eq!(run(&db, &words("--yes")).expect_status(3).stdout, format!("{good}\n"));
+    assert_eq!(
+        run(&db, &words("--dry-run")).expect_status(0).stdout,
+        format!("{good}\n")
+    );
+    assert_eq!(
+        run(&db, &words("--yes")).expect_status(3).stdout,
+        format!("{good}\n")
+    );
     assert_eq!(run(&db, &words("--yes")).expect_status(6).stdout, "");
     // The ids are those that were given; a verb on dead letters finds one by its message.
-    let words = ["promote", &good, "--generation", "g", "--reason", "r", "--yes", "-o", "ids"];
+    let words = [
+        "promote",
+        &good,
+        "--generation",
+        "g",
+        "--reason",
+        "r",
+        "--yes",
+        "-o",
+        "ids",
+    ];
     let promoted = run(&db, &words).expect_status(0).stdout;
     assert_eq!(promoted, format!("{good}\n"));
-    let unhold = ["dlq", "unhold", "-", "--reason", "r", "--dry-run", "-o", "json"];
-    let unheld = Whizbang::new(&db).args(unhold).stdin(promoted).run().expect_status(0).json();
+    let unhold = [
+        "dlq",
+        "unhold",
+        "-",
+        "--reason",
+        "r",
+        "--dry-run",
+        "-o",
+        "json",
+    ];
+    let unheld = Whizbang::new(&db)
+        .args(unhold)
+        .stdin(promoted)
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(unheld["data"][0]["message_id"], good.as_str(), "{unheld}");
 }
 
@@ -176,9 +318,16 @@ async fn a_time_that_has_passed_and_a_missing_generation_come_before_approval(db
     ];
     for words in cases {
         for approval in [&[][..], &["--yes"][..], &["--dry-run"][..]] {
-            let output =
-                Whizbang::new(&db).args(words.clone()).args(["--reason", "r"]).args(approval.to_vec()).run();
-            assert_eq!(output.status, 2, "{words:?} {approval:?}: {}", output.stderr);
+            let output = Whizbang::new(&db)
+                .args(words.clone())
+                .args(["--reason", "r"])
+                .args(approval.to_vec())
+                .run();
+            assert_eq!(
+                output.status, 2,
+                "{words:?} {approval:?}: {}",
+                output.stderr
+            );
         }
     }
     assert_eq!(run(&db, &["park", &row, "--reason", "r"]).status, 5);

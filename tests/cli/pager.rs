@@ -31,7 +31,10 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     let mut first = [0; 1];
     output.read_exact(&mut first).unwrap();
     tokio::time::sleep(Duration::from_millis(300)).await;
-    assert!(list.try_wait().unwrap().is_none(), "it should be waiting for its reader");
+    assert!(
+        list.try_wait().unwrap().is_none(),
+        "it should be waiting for its reader"
+    );
 
     let open: i64 = db
         .scalar(

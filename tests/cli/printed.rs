@@ -20,27 +20,51 @@ on_every_era!(a_command_in_a_refusal_works_when_pasted);
 
 /// The backquoted commands in a text.
 fn commands(text: &str) -> Vec<&str> {
-    text.split('`').skip(1).step_by(2).filter(|command| command.starts_with("whizbang ")).collect()
+    text.split('`')
+        .skip(1)
+        .step_by(2)
+        .filter(|command| command.starts_with("whizbang "))
+        .collect()
 }
 
 /// Splits a command as a shell would, and fills in a reason.
 fn words(command: &str) -> Vec<String> {
-    command.replace("'..'", "test").split_whitespace().map(str::to_owned).collect()
+    command
+        .replace("'..'", "test")
+        .split_whitespace()
+        .map(str::to_owned)
+        .collect()
 }
 
 async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     db.insert(DeadLetter::outbox().status(4)).await;
-    let live = db.insert(Row::live_instance().column("last_heartbeat_at", time("1h"))).await;
-    let [old, twice, parked, waiting] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
+    let live = db
+        .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
+        .await;
+    let [old, twice, parked, waiting] = [
+        Uuid::now_v7(),
+        Uuid::now_v7(),
+        Uuid::now_v7(),
+        Uuid::now_v7(),
+    ];
     db.insert(Row::inbox().id(old).at("-6d")).await;
     db.insert(Row::inbox().id(twice).at("-6d")).await;
     db.insert(Row::outbox().id(twice)).await;
     db.insert(Row::outbox().id(parked).parked()).await;
-    db.insert(Row::outbox().id(waiting).scheduled_in("1h")).await;
-    let held = db.insert(DeadLetter::alone().status(2).column("operator_disposition", 2)).await;
+    db.insert(Row::outbox().id(waiting).scheduled_in("1h"))
+        .await;
+    let held = db
+        .insert(
+            DeadLetter::alone()
+                .status(2)
+                .column("operator_disposition", 2),
+        )
+        .await;
     let dead = db.insert(DeadLetter::inbox()).await;
     let begun = db.insert(DeadLetter::inbox().status(1)).await;
-    let endless = db.insert(Row::outbox().column("instance_id", live.to_string())).await;
+    let endless = db
+        .insert(Row::outbox().column("instance_id", live.to_string()))
+        .await;
     let id = |id: Uuid| id.to_string();
     let mut lines: Vec<Vec<String>> = [
         (vec!["park"], old),
@@ -56,41 +80,74 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     .chain((db.era() < Era::E).then(|| (vec!["replay"], begun)))
     .map(|(verb, named)| {
         let change = ["--dry-run", "--reason", "test", "-o", "json"].map(str::to_owned);
-        verb.into_iter().map(str::to_owned).chain([id(named)]).chain(change).collect()
+        verb.into_iter()
+            .map(str::to_owned)
+            .chain([id(named)])
+            .chain(change)
+            .collect()
     })
     .collect();
-    let mut looks = vec![("message", parked), ("message", endless), ("message", twice)];
+    let mut looks = vec![
+        ("message", parked),
+        ("message", endless),
+        ("message", twice),
+    ];
     if db.era() < Era::E {
         looks.push(("dlq", begun));
     }
-    lines.extend(
-        looks
-            .into_iter()
-            .map(|(noun, named)| [noun, "show", &id(named), "-o", "json"].map(str::to_owned).into()),
-    );
+    lines.extend(looks.into_iter().map(|(noun, named)| {
+        [noun, "show", &id(named), "-o", "json"]
+            .map(str::to_owned)
+            .into()
+    }));
     for line in &lines {
-        let output = Whizbang::new(&db).args(line).args(["--schema", SCHEMA]).run();
+        let output = Whizbang::new(&db)
+            .args(line)
+            .args(["--schema", SCHEMA])
+            .run();
         let said = [output.stdout.as_str(), &output.stderr].concat();
         let printed = commands(&said);
         assert!(!printed.is_empty(), "{line:?}: {said}");
         for command in printed {
-            assert!(command.contains(&format!(" --schema {SCHEMA}")), "{line:?}: {command}");
             assert!(
-                !line.contains(&id(twice)) || line[0] == "message" || command.contains("--table inbox"),
+                command.contains(&format!(" --schema {SCHEMA}")),
+                "{line:?}: {command}"
+            );
+            assert!(
+                !line.contains(&id(twice))
+                    || line[0] == "message"
+                    || command.contains("--table inbox"),
                 "{command}"
             );
             let words = words(command);
-            let dry: &[&str] =
-                if words.iter().any(|word| word == "--reason") { &["--dry-run", "-o", "json"] } else { &[] };
-            let pasted =
-                Whizbang::new(&db).args(&words[1..]).args(dry.iter().copied()).run().expect_status(0);
-            assert!(!pasted.stdout.contains("\"ambiguous\""), "{command}: {}", pasted.stdout);
+            let dry: &[&str] = if words.iter().any(|word| word == "--reason") {
+                &["--dry-run", "-o", "json"]
+            } else {
+                &[]
+            };
+            let pasted = Whizbang::new(&db)
+                .args(&words[1..])
+                .args(dry.iter().copied())
+                .run()
+                .expect_status(0);
+            assert!(
+                !pasted.stdout.contains("\"ambiguous\""),
+                "{command}: {}",
+                pasted.stdout
+            );
         }
     }
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let output = Whizbang::new(&db).args(["doctor", "--schema", SCHEMA]).run().expect_status(0);
+    let output = Whizbang::new(&db)
+        .args(["doctor", "--schema", SCHEMA])
+        .run()
+        .expect_status(0);
     let remedy = format!("`whizbang migrate run --schema {SCHEMA} --reason '..'`");
-    let told = output.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
+    let told = output
+        .stdout
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
     assert!(told.contains(&remedy), "{told}");
 }
 
@@ -109,10 +166,17 @@ fn every_printed_command_is_one_that_the_program_takes() {
             }
             let text = fs::read_to_string(&path).unwrap();
             let own = path.ends_with("domain/printed.rs");
-            for line in text.lines().filter(|line| !own && !line.trim_start().starts_with("//")) {
-                let printed = line.split("command!(\"").skip(1).map(|rest| rest.split('"').next().unwrap());
+            for line in text
+                .lines()
+                .filter(|line| !own && !line.trim_start().starts_with("//"))
+            {
+                let printed = line
+                    .split("command!(\"")
+                    .skip(1)
+                    .map(|rest| rest.split('"').next().unwrap());
                 // Skip commands whose name is itself a placeholder.
-                for command in printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
+                for command in
+                    printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
                 {
                     seen += 1;
                     let mut parts = command.split('{');
@@ -142,7 +206,10 @@ fn every_printed_command_is_one_that_the_program_takes() {
                     }
                 }
                 // Other commands are only mentioned, without arguments.
-                for command in commands(line).into_iter().filter(|command| !command.contains(" ..")) {
+                for command in commands(line)
+                    .into_iter()
+                    .filter(|command| !command.contains(" .."))
+                {
                     mentioned += 1;
                     match Cli::try_parse_from(words(command)) {
                         Ok(_) => {}

@@ -10,7 +10,14 @@ use crate::support::screens::Screens;
 
 async fn database_with_a_row() -> (TestDatabase, String) {
     let db = TestDatabase::new(Era::C).await;
-    let id = db.insert(Row::outbox().stream(Uuid::from_u128(7)).failed("boom").scheduled_in("5m")).await;
+    let id = db
+        .insert(
+            Row::outbox()
+                .stream(Uuid::from_u128(7))
+                .failed("boom")
+                .scheduled_in("5m"),
+        )
+        .await;
     (db, id.to_string())
 }
 
@@ -19,17 +26,24 @@ fn production(db: &TestDatabase) -> Whizbang {
         "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
         db.operator_url()
     );
-    Whizbang::new(db).without_env("WHIZBANG_DATABASE_URL").config(&config).args(["--profile", "live"])
+    Whizbang::new(db)
+        .without_env("WHIZBANG_DATABASE_URL")
+        .config(&config)
+        .args(["--profile", "live"])
 }
 
 async fn parked(db: &TestDatabase) -> i64 {
-    db.scalar("SELECT count(*) FROM orders_svc.wh_outbox WHERE scheduled_for = 'infinity'").await
+    db.scalar("SELECT count(*) FROM orders_svc.wh_outbox WHERE scheduled_for = 'infinity'")
+        .await
 }
 
 #[tokio::test]
 async fn the_target_is_shown_and_yes_goes_on() {
     let (db, id) = database_with_a_row().await;
-    let output = production(&db).args(["park", &id, "--reason", "r", "--yes"]).run().expect_status(0);
+    let output = production(&db)
+        .args(["park", &id, "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
     let shown = output.stderr.lines().next().unwrap();
     assert!(
         shown.contains("production") && shown.contains(db.name()) && shown.contains("orders_svc"),
@@ -41,7 +55,13 @@ async fn the_target_is_shown_and_yes_goes_on() {
 #[tokio::test]
 async fn without_a_terminal_it_is_not_approved() {
     let (db, id) = database_with_a_row().await;
-    assert_eq!(production(&db).args(["park", &id, "--reason", "r"]).run().status, 5);
+    assert_eq!(
+        production(&db)
+            .args(["park", &id, "--reason", "r"])
+            .run()
+            .status,
+        5
+    );
     assert_eq!(parked(&db).await, 0);
 }
 
@@ -54,7 +74,12 @@ async fn the_name_of_the_database_has_to_be_typed() {
         terminal.expect("database name");
         terminal.send_line(typed);
         let output = terminal.finish();
-        assert_eq!((output.status, parked(&db).await), (status, expected), "{typed}: {}", output.stdout);
+        assert_eq!(
+            (output.status, parked(&db).await),
+            (status, expected),
+            "{typed}: {}",
+            output.stdout
+        );
     }
 }
 
@@ -63,14 +88,26 @@ async fn a_password_is_never_shown() {
     let (db, id) = database_with_a_row().await;
     let url = format!("{}&password=hunter2", db.operator_url());
     let config = format!("[profile.live]\nurl = '{url}'\nenvironment = 'production'\n");
-    let program = Whizbang::new(&db).without_env("WHIZBANG_DATABASE_URL").config(&config);
+    let program = Whizbang::new(&db)
+        .without_env("WHIZBANG_DATABASE_URL")
+        .config(&config);
     let output = program
-        .args(["--profile", "live", "-v", "park", &id, "--reason", "r", "--yes"])
+        .args([
+            "--profile",
+            "live",
+            "-v",
+            "park",
+            &id,
+            "--reason",
+            "r",
+            "--yes",
+        ])
         .run()
         .expect_status(0);
     assert!(!format!("{}{}", output.stdout, output.stderr).contains("hunter2"));
-    let kept: i64 =
-        db.scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%hunter2%'").await;
+    let kept: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%hunter2%'")
+        .await;
     assert_eq!(kept, 0);
 }
 
@@ -85,17 +122,30 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
         )
     };
     let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
-    let told = park(Whizbang::new(&db).config(&config("Production"))).expect_status(0).stderr;
-    assert!(told.contains("WHIZBANG_DATABASE_URL") && told.contains(db.name()), "{told}");
+    let told = park(Whizbang::new(&db).config(&config("Production")))
+        .expect_status(0)
+        .stderr;
+    assert!(
+        told.contains("WHIZBANG_DATABASE_URL") && told.contains(db.name()),
+        "{told}"
+    );
     screens.add_text("overridden", told);
     for program in [
         Whizbang::new(&db).config(&config("staging")),
-        Whizbang::new(&db).config(&config("production")).args(["--profile", "live"]),
-        Whizbang::new(&db).config(&config("production")).args(["--database-url", &db.operator_url()]),
+        Whizbang::new(&db)
+            .config(&config("production"))
+            .args(["--profile", "live"]),
+        Whizbang::new(&db)
+            .config(&config("production"))
+            .args(["--database-url", &db.operator_url()]),
     ] {
         screens.add_text("no override", park(program).stderr);
     }
-    let read = Whizbang::new(&db).config(&config("production")).args(["overview"]).run().expect_status(0);
+    let read = Whizbang::new(&db)
+        .config(&config("production"))
+        .args(["overview"])
+        .run()
+        .expect_status(0);
     assert!(
         !read.stderr.contains("WHIZBANG_DATABASE_URL"),
         "a read has no question to miss: {}",

@@ -20,27 +20,44 @@ on_every_era!(
 );
 
 fn act(db: &TestDatabase, args: &[&str]) -> Output {
-    Whizbang::new(db).args(args.iter().copied()).args(["--reason", "r", "--yes", "-o", "json"]).run()
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(["--reason", "r", "--yes", "-o", "json"])
+        .run()
 }
 
 #[track_caller]
 fn plan(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["--plan-only", "--reason", "r", "-o", "json"];
-    Whizbang::new(db).args(args.iter().copied()).args(fixed).run().expect_status(0)
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(fixed)
+        .run()
+        .expect_status(0)
 }
 
 #[track_caller]
 fn operation(output: &Output) -> String {
-    output.json()["summary"]["operation_id"].as_str().unwrap().to_owned()
+    output.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 fn prune(db: &TestDatabase, args: &[&str]) -> Output {
-    act(db, &[&["audit", "prune", "--older-than", "180d"], args].concat())
+    act(
+        db,
+        &[&["audit", "prune", "--older-than", "180d"], args].concat(),
+    )
 }
 
 #[track_caller]
 fn verify(db: &TestDatabase, status: i32) -> Value {
-    Whizbang::new(db).args(["audit", "verify", "-o", "json"]).run().expect_status(status).json()
+    Whizbang::new(db)
+        .args(["audit", "verify", "-o", "json"])
+        .run()
+        .expect_status(status)
+        .json()
 }
 
 /// Backdates all operations by 200 days, keeping the chain valid.
@@ -81,7 +98,8 @@ async fn images(db: &TestDatabase) -> i64 {
 async fn parked_and_gone(db: &TestDatabase) -> String {
     let id = db.insert(Row::outbox()).await;
     let parked = operation(&act(db, &["park", &id.to_string()]).expect_status(0));
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'")).await;
+    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
+        .await;
     parked
 }
 
@@ -103,11 +121,26 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     assert_eq!(left, [young]);
     verify(&db, 0);
     // Nothing is left to be pruned, so nothing is recorded of it either.
-    let records: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit").await;
-    assert_eq!(prune(&db, &[]).expect_status(0).json()["summary"]["matched"], 0);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit").await, records);
-    let found = Whizbang::new(&db).args(["audit", "list", "--target", &parked, "-o", "ids"]).run();
-    assert_eq!(found.expect_status(0).stdout.lines().count(), 2, "the operation, and what pruned it");
+    let records: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.audit")
+        .await;
+    assert_eq!(
+        prune(&db, &[]).expect_status(0).json()["summary"]["matched"],
+        0
+    );
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
+            .await,
+        records
+    );
+    let found = Whizbang::new(&db)
+        .args(["audit", "list", "--target", &parked, "-o", "ids"])
+        .run();
+    assert_eq!(
+        found.expect_status(0).stdout.lines().count(),
+        2,
+        "the operation, and what pruned it"
+    );
     // A prune that is old itself stays whole: it proves the others.
     age(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
@@ -122,8 +155,19 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         let row = db.insert(table.row().attempts(12)).await.to_string();
         act(&db, &["promote", "--generation", "1", &row]).expect_status(0);
     }
-    let finished = db.insert(DeadLetter::outbox().at("-400d").status(4)).await.to_string();
-    let purge = ["dlq", "purge", "--older-than", "90d", "--keep", "300d", "--assume-own"];
+    let finished = db
+        .insert(DeadLetter::outbox().at("-400d").status(4))
+        .await
+        .to_string();
+    let purge = [
+        "dlq",
+        "purge",
+        "--older-than",
+        "90d",
+        "--keep",
+        "300d",
+        "--assume-own",
+    ];
     let purge = operation(&act(&db, &purge).expect_status(0));
     age(&db).await;
     let pruned = prune(&db, &[]).expect_status(0);
@@ -132,10 +176,17 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     act(&db, &["dlq", "restore", &purge]).expect_status(0);
     act(&db, &["dlq", "show", &finished]).expect_status(2);
     // What is left of one operation goes when its turn comes.
-    let ids = [db.insert(Row::outbox()).await.to_string(), db.insert(Row::outbox()).await.to_string()];
+    let ids = [
+        db.insert(Row::outbox()).await.to_string(),
+        db.insert(Row::outbox()).await.to_string(),
+    ];
     act(&db, &["park", &ids[0], &ids[1]]).expect_status(0);
     age(&db).await;
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{}'", ids[0])).await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{}'",
+        ids[0]
+    ))
+    .await;
     let before = images(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
     // That one image, and the image that the operation of the prune is about.
@@ -171,9 +222,15 @@ async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
     assert_eq!(dry.json()["summary"]["pending"], 1);
     screens.add_text("message", &dry.json()["data"][0]["message"]);
     prune(&db, &["--expect", "2"]).expect_status(6);
-    let unasked = Whizbang::new(&db).args(["audit", "prune", "--older-than", "180d", "--reason", "r"]).run();
+    let unasked = Whizbang::new(&db)
+        .args(["audit", "prune", "--older-than", "180d", "--reason", "r"])
+        .run();
     unasked.expect_status(5);
-    for (words, status) in [(&["--older-than", "3h"][..], 2), (&[], 2), (&["--older-than", "1y"], 0)] {
+    for (words, status) in [
+        (&["--older-than", "3h"][..], 2),
+        (&[], 2),
+        (&["--older-than", "1y"], 0),
+    ] {
         act(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
     }
     assert_eq!(images(&db).await, before);
@@ -189,22 +246,46 @@ async fn the_configuration_says_how_long_images_stay() {
     for (items, matched) in [("1y", 0), ("180d", 1)] {
         std::fs::write(&file, format!("[retention]\nitems = \"{items}\"\n")).unwrap();
         let words = ["audit", "prune", "--reason", "r", "--yes", "-o", "json"];
-        let pruned = Whizbang::new(&db).env("WHIZBANG_CONFIG", file.to_str().unwrap()).args(words).run();
-        assert_eq!(pruned.expect_status(0).json()["summary"]["matched"], matched, "{items}");
+        let pruned = Whizbang::new(&db)
+            .env("WHIZBANG_CONFIG", file.to_str().unwrap())
+            .args(words)
+            .run();
+        assert_eq!(
+            pruned.expect_status(0).json()["summary"]["matched"],
+            matched,
+            "{items}"
+        );
     }
     let words = ["audit", "prune", "--reason", "r", "--yes"];
-    Whizbang::new(&db).config("[retention]\nitems = 5").args(words).run().expect_status(78);
+    Whizbang::new(&db)
+        .config("[retention]\nitems = 5")
+        .args(words)
+        .run()
+        .expect_status(78);
 }
 
 async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
-    let purge = ["dlq", "purge", "--older-than", "90d", "--keep", "1d", "--assume-own"];
+    let purge = [
+        "dlq",
+        "purge",
+        "--older-than",
+        "90d",
+        "--keep",
+        "1d",
+        "--assume-own",
+    ];
     let purge = operation(&act(&db, &purge).expect_status(0));
     age(&db).await;
     let by = operation(&prune(&db, &[]).expect_status(0));
-    let look = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).args(["-o", "json"]).run();
+    let look = |args: &[&str]| {
+        Whizbang::new(&db)
+            .args(args.iter().copied())
+            .args(["-o", "json"])
+            .run()
+    };
     let refused = act(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&by), "{}", refused.stdout);
@@ -212,18 +293,34 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&by), "{}", refused.stdout);
     let shown = look(&["audit", "show", &parked]).expect_status(0);
-    let shown_of =
-        shown.json()["data"].as_array().unwrap().iter().find(|one| one["operation_id"] == parked).cloned();
+    let shown_of = shown.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|one| one["operation_id"] == parked)
+        .cloned();
     assert_eq!(shown_of.unwrap()["pruned_by"], by);
     assert!(shown.stderr.contains(&by), "{}", shown.stderr);
-    assert!(look(&["operation", "show", &parked]).expect_status(0).stderr.contains(&by));
-    assert!(look(&["operation", "show", "--outcomes", &parked]).expect_status(0).stderr.contains(&by));
+    assert!(
+        look(&["operation", "show", &parked])
+            .expect_status(0)
+            .stderr
+            .contains(&by)
+    );
+    assert!(
+        look(&["operation", "show", "--outcomes", &parked])
+            .expect_status(0)
+            .stderr
+            .contains(&by)
+    );
     let refused = act(&db, &["operation", "undo", &by]).expect_status(6);
     screens.add_text("undo of a prune", &refused.stderr);
 }
 
 async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
-    let one = db.insert(DeadLetter::outbox().message_type("Bulk.Placed")).await;
+    let one = db
+        .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
+        .await;
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid()))).*
@@ -236,7 +333,9 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     db.execute("DELETE FROM wh_dead_letters").await;
     age(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
-    let left: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.items WHERE before IS NOT NULL").await;
+    let left: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.items WHERE before IS NOT NULL")
+        .await;
     assert_eq!(left, 0);
     verify(&db, 0);
     let replica = "SET session_replication_role = replica;";
@@ -254,8 +353,9 @@ async fn a_prune_hides_no_change() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
-    let change =
-        format!("{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE operation_id = '{parked}'");
+    let change = format!(
+        "{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE operation_id = '{parked}'"
+    );
     db.execute(&change).await;
     let refused = prune(&db, &[]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "changed");
@@ -333,7 +433,10 @@ async fn only_a_prune_may_remove_images() {
         "SELECT whizbang_operator.prune_items('{parked}', interval '1 day', '{{{parked}}}', '{{NULL}}', '{{}}', '{{}}')"
     );
     refused(&not_a_prune, "no prune of role");
-    refused("UPDATE whizbang_operator.items SET before = NULL, after = NULL", "is settled");
+    refused(
+        "UPDATE whizbang_operator.items SET before = NULL, after = NULL",
+        "is settled",
+    );
     refused("DELETE FROM whizbang_operator.items", "append-only");
     refused("DELETE FROM whizbang_operator.pruned", "append-only");
     verify(&db, 0);

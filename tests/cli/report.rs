@@ -14,7 +14,11 @@ use crate::support::services::add_billing_service;
 const REPORT: [&str; 5] = ["report", "--since", "3h", "--within", "1m"];
 
 fn numbers(db: &TestDatabase, more: &[&str]) -> Value {
-    let output = Whizbang::new(db).args(REPORT).args(more).args(["-o", "json"]).run();
+    let output = Whizbang::new(db)
+        .args(REPORT)
+        .args(more)
+        .args(["-o", "json"])
+        .run();
     output.expect_status(0).json()["data"][0].clone()
 }
 
@@ -29,16 +33,28 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     let twice = Uuid::now_v7();
     let first = db.insert(order("acme", "0.10", "EUR").source(twice)).await;
     db.insert(order("acme", "0.10", "EUR").source(twice)).await;
-    db.execute(&format!("UPDATE wh_dead_letters SET recovery_status = 3 WHERE dead_letter_id = '{first}'"))
-        .await;
+    db.execute(&format!(
+        "UPDATE wh_dead_letters SET recovery_status = 3 WHERE dead_letter_id = '{first}'"
+    ))
+    .await;
     db.insert(order("acme", "0.20", "EUR")).await;
     db.insert(order("acme", "much", "EUR")).await;
     db.insert(order("souq", "7", "USD")).await;
     db.insert(order("early", "100", "EUR").at("-4h")).await;
     db.insert(order("late", "100", "EUR").at("-5m")).await;
-    db.insert(Row::outbox().stream(Uuid::now_v7()).at("-5h").parked()).await;
-    let report =
-        numbers(&db, &["--until", "1h", "--amount", "payload.total", "--currency", "payload.currency"]);
+    db.insert(Row::outbox().stream(Uuid::now_v7()).at("-5h").parked())
+        .await;
+    let report = numbers(
+        &db,
+        &[
+            "--until",
+            "1h",
+            "--amount",
+            "payload.total",
+            "--currency",
+            "payload.currency",
+        ],
+    );
     for (field, count) in [
         ("dead_letters", 5),
         ("not_recovered", 4),
@@ -61,21 +77,58 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .insert(order("<script>x</script>", "1", "EUR").error("no mail to ana@example.com"))
         .await
         .to_string();
-    Whizbang::new(&db).args(["dlq", "hold", &id, "--reason", "<img src=x>", "--yes"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["dlq", "hold", &id, "--reason", "<img src=x>", "--yes"])
+        .run()
+        .expect_status(0);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("incident.html");
-    let more = ["--to", file.to_str().unwrap(), "--amount", "payload.total", "--currency", "payload.note"];
-    let output = Whizbang::new(&db).args(REPORT).args(more).run().expect_status(0);
-    assert!(output.stdout.contains("1 not recovered"), "{}", output.stdout);
+    let more = [
+        "--to",
+        file.to_str().unwrap(),
+        "--amount",
+        "payload.total",
+        "--currency",
+        "payload.note",
+    ];
+    let output = Whizbang::new(&db)
+        .args(REPORT)
+        .args(more)
+        .run()
+        .expect_status(0);
+    assert!(
+        output.stdout.contains("1 not recovered"),
+        "{}",
+        output.stdout
+    );
     let page = std::fs::read_to_string(&file).unwrap();
-    for text in ["&lt;script&gt;", "&lt;img src=x&gt;", "default-src 'none'", "<svg"] {
+    for text in [
+        "&lt;script&gt;",
+        "&lt;img src=x&gt;",
+        "default-src 'none'",
+        "<svg",
+    ] {
         assert!(page.contains(text), "{text}");
     }
-    for text in ["<script", "<img", "url(", "only-in-the-body", "ana@example.com"] {
+    for text in [
+        "<script",
+        "<img",
+        "url(",
+        "only-in-the-body",
+        "ana@example.com",
+    ] {
         assert!(!page.to_lowercase().contains(text), "{text}");
     }
-    Whizbang::new(&db).args(REPORT).args(more).run().expect_status(6);
-    Whizbang::new(&db).args(REPORT).args(["--until", "4h"]).run().expect_status(2);
+    Whizbang::new(&db)
+        .args(REPORT)
+        .args(more)
+        .run()
+        .expect_status(6);
+    Whizbang::new(&db)
+        .args(REPORT)
+        .args(["--until", "4h"])
+        .run()
+        .expect_status(2);
 }
 on_eras!([era_e_plus EPlus] the_html_report_escapes_text_and_leaves_out_bodies);
 
@@ -84,16 +137,28 @@ async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.execute("DROP TABLE wh_dead_letters CASCADE").await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let report = numbers(&db, &[]);
-    assert!(report["dead_letters"].is_null() && report["changes"].is_null(), "{report}");
+    assert!(
+        report["dead_letters"].is_null() && report["changes"].is_null(),
+        "{report}"
+    );
     assert_eq!(report["left_out"][0]["part"], "dead-letters");
     assert_eq!(report["backlog"], 1);
 }
 on_eras!([era_c C] a_missing_part_hides_no_other);
 
 async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
-    let slow = "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
-    let output = Whizbang::new(&db).config(slow).args(["report", "--within", "1s"]).run().expect_status(3);
-    assert!(output.stderr.contains("slow") && output.stderr.contains("--within 60s"), "{}", output.stderr);
+    let slow =
+        "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
+    let output = Whizbang::new(&db)
+        .config(slow)
+        .args(["report", "--within", "1s"])
+        .run()
+        .expect_status(3);
+    assert!(
+        output.stderr.contains("slow") && output.stderr.contains("--within 60s"),
+        "{}",
+        output.stderr
+    );
 }
 on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
 
@@ -102,7 +167,11 @@ async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     add_billing_service(&db).await;
     let sagas = "[saga.checkout]\nterminal = ['DONE']\nquery = \"SELECT *, 'PAID' AS state, 'EUR' AS currency \
                  FROM (VALUES ('shared', 100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
-    let program = Whizbang::new(&db).config(sagas).args(REPORT).args(["--all-schemas", "-o", "json"]);
+    let program =
+        Whizbang::new(&db)
+            .config(sagas)
+            .args(REPORT)
+            .args(["--all-schemas", "-o", "json"]);
     let report = program.run().json();
     assert_eq!(report["data"][0]["money"][0]["amount"], "107", "{report}");
     assert_eq!(report["data"][1]["money"][0]["amount"], "7", "{report}");

@@ -32,7 +32,10 @@ on_eras!(
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 pub fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words.iter().copied()).args(["--reason", "r", "--yes", "-o", "json"]).run()
+    Whizbang::new(db)
+        .args(words.iter().copied())
+        .args(["--reason", "r", "--yes", "-o", "json"])
+        .run()
 }
 
 /// Makes a change of one item, and returns the item.
@@ -50,12 +53,18 @@ fn refusal(db: &TestDatabase, words: &[&str]) -> Value {
 /// Promotes a row, and returns the operation's id.
 #[track_caller]
 pub fn promote(db: &TestDatabase, id: Uuid) -> String {
-    operation(change(db, &["promote", &id.to_string(), "--generation", "1"]))
+    operation(change(
+        db,
+        &["promote", &id.to_string(), "--generation", "1"],
+    ))
 }
 
 #[track_caller]
 pub fn operation(output: Output) -> String {
-    output.expect_status(0).json()["summary"]["operation_id"].as_str().unwrap().to_owned()
+    output.expect_status(0).json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 pub async fn purge_stream(db: &TestDatabase, stream: Uuid) {
@@ -64,25 +73,39 @@ pub async fn purge_stream(db: &TestDatabase, stream: Uuid) {
 
 async fn mark_purged(db: &TestDatabase, stream: Uuid, projection: &str) {
     let marker = format!("VALUES ('{stream}', '{projection}')");
-    db.execute(&format!("INSERT INTO wh_stream_purge_markers (stream_id, perspective_name) {marker}")).await;
+    db.execute(&format!(
+        "INSERT INTO wh_stream_purge_markers (stream_id, perspective_name) {marker}"
+    ))
+    .await;
 }
 
 /// What `dlq show` says about a replay.
 fn outlook(db: &TestDatabase, letter: &str) -> String {
-    let shown = Whizbang::new(db).args(["dlq", "show", letter, "-o", "json"]).run().expect_status(0).json();
+    let shown = Whizbang::new(db)
+        .args(["dlq", "show", letter, "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     shown["data"][0]["replay"].as_str().unwrap().to_owned()
 }
 
 /// Exports all dead letters, and deletes them.
 pub async fn move_to_file(db: &TestDatabase, status: &[&str]) -> String {
-    let exported = Whizbang::new(db).args(["dlq", "export"]).args(status.iter().copied()).run();
+    let exported = Whizbang::new(db)
+        .args(["dlq", "export"])
+        .args(status.iter().copied())
+        .run();
     db.execute("DELETE FROM wh_dead_letters").await;
     exported.expect_status(0).stdout
 }
 
 pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
     let words = ["dlq", "import", "-", "--reason", "r", "--yes", "-o", "json"];
-    Whizbang::new(db).args(words).args(flags.iter().copied()).stdin(lines).run()
+    Whizbang::new(db)
+        .args(words)
+        .args(flags.iter().copied())
+        .stdin(lines)
+        .run()
 }
 
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
@@ -90,11 +113,23 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(DeadLetter::outbox_of_e().stream(stream)).await;
     let exported = move_to_file(&db, &[]).await;
-    db.insert(DeadLetter::outbox_of_e().stream(stream).status(4).at("-200d")).await;
+    db.insert(
+        DeadLetter::outbox_of_e()
+            .stream(stream)
+            .status(4)
+            .at("-200d"),
+    )
+    .await;
     let deleted = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
     let promoted = promote(&db, db.insert(Row::outbox().stream(stream)).await);
-    let pending = db.insert(DeadLetter::outbox_of_e().stream(stream)).await.to_string();
-    let held = db.insert(DeadLetter::outbox_of_e().stream(stream)).await.to_string();
+    let pending = db
+        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .await
+        .to_string();
+    let held = db
+        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .await
+        .to_string();
     let hold = operation(change(&db, &["dlq", "hold", &held]));
     let parked = db.insert(Row::inbox().stream(stream)).await.to_string();
     let park = operation(change(&db, &["park", &parked, "--accept-deletion"]));
@@ -112,11 +147,18 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
         &["undo", &park],
     ];
     for words in revivals {
-        assert_eq!(refusal(&db, &[words, &["--again", OUT_OF_ORDER]].concat()), "stream-purged", "{words:?}");
+        assert_eq!(
+            refusal(&db, &[words, &["--again", OUT_OF_ORDER]].concat()),
+            "stream-purged",
+            "{words:?}"
+        );
     }
     assert_eq!(refusal(&db, &["dlq", "restore", &deleted]), "stream-purged");
     for flags in [&[][..], &["--as-they-were"]] {
-        assert_eq!(import(&db, &exported, flags).expect_status(6).json()["data"][0]["code"], "stream-purged");
+        assert_eq!(
+            import(&db, &exported, flags).expect_status(6).json()["data"][0]["code"],
+            "stream-purged"
+        );
     }
     assert_eq!(db.checksum_wh_tables().await, before);
     screens.add_text("outlook", outlook(&db, &pending));
@@ -125,7 +167,10 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
 
 async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::outbox_of_e().stream(stream)).await.to_string();
+    let letter = db
+        .insert(DeadLetter::outbox_of_e().stream(stream))
+        .await
+        .to_string();
     mark_purged(&db, stream, PERSPECTIVE).await;
     done(&db, &["replay", &letter, OUT_OF_ORDER]);
 }
@@ -133,8 +178,14 @@ async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
 async fn a_handled_event_needs_again(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    db.execute(&format!("INSERT INTO wh_receptor_handled VALUES ('{event}')")).await;
-    let letter = db.insert(DeadLetter::inbox().source(event).stream(stream).reason(5)).await.to_string();
+    db.execute(&format!(
+        "INSERT INTO wh_receptor_handled VALUES ('{event}')"
+    ))
+    .await;
+    let letter = db
+        .insert(DeadLetter::inbox().source(event).stream(stream).reason(5))
+        .await
+        .to_string();
     let exported = move_to_file(&db, &[]).await;
 
     let refused = import(&db, &exported, &["--as-they-were"]).expect_status(6);
@@ -151,21 +202,33 @@ async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let letter = DeadLetter::inbox().source(event).stream(stream).reason(5);
-    let letter = db.insert(letter.column("last_recovery_at", "2026-01-01T00:00:00Z")).await.to_string();
+    let letter = db
+        .insert(letter.column("last_recovery_at", "2026-01-01T00:00:00Z"))
+        .await
+        .to_string();
 
-    db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() + interval '1 day'").await;
+    db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() + interval '1 day'")
+        .await;
     assert_eq!(refusal(&db, &["replay", &letter]), "ran-since");
-    db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() - interval '1 day'").await;
+    db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() - interval '1 day'")
+        .await;
     done(&db, &["replay", &letter]);
 }
 
 fn keyed_event(stream: Uuid, version: i32, key: &str) -> Row {
-    Row::stored_event(stream, version).column("supersede_key", key).column("event_type", MESSAGE_TYPE)
+    Row::stored_event(stream, version)
+        .column("supersede_key", key)
+        .column("event_type", MESSAGE_TYPE)
 }
 
 async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let row = || Row::inbox().stream(stream).column("is_event", true).metadata(json!({"sk": "price"}));
+    let row = || {
+        Row::inbox()
+            .stream(stream)
+            .column("is_event", true)
+            .metadata(json!({"sk": "price"}))
+    };
     let (first, second) = (db.insert(row()).await, db.insert(row()).await);
     let (promote_second, promote_first) = (promote(&db, second), promote(&db, first));
 
@@ -182,11 +245,23 @@ async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) 
     let mut events = Vec::new();
     for (version, at) in [(1, "-2m"), (2, "-1m")] {
         let event = db.insert(keyed_event(stream, version, "price")).await;
-        events.push(db.insert(Row::outbox().id(event).stream(stream).column("is_event", true).at(at)).await);
+        events.push(
+            db.insert(
+                Row::outbox()
+                    .id(event)
+                    .stream(stream)
+                    .column("is_event", true)
+                    .at(at),
+            )
+            .await,
+        );
     }
     let promoted = promote(&db, events[0]);
     // The service's recovery would append it to the stream.
-    assert_eq!(refusal(&db, &["dlq", "unhold", &events[0].to_string()]), "superseded");
+    assert_eq!(
+        refusal(&db, &["dlq", "unhold", &events[0].to_string()]),
+        "superseded"
+    );
     done(&db, &["undo", &promoted]);
 }
 
@@ -203,7 +278,9 @@ fn event_letter(stream: Uuid, is_event: bool) -> Row {
         "event_data": {"p": {}}, "metadata": {}, "envelope_type": "E", "is_event": is_event, "flags": 0,
         "scope": null, "priority": 150,
     });
-    DeadLetter::outbox().stream(stream).column("envelope", envelope)
+    DeadLetter::outbox()
+        .stream(stream)
+        .column("envelope", envelope)
 }
 
 async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
@@ -212,8 +289,14 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     set_lifecycle(&db, stream, "Sealed", "now()").await;
     let event = db.insert(event_letter(stream, true)).await.to_string();
     let command = db.insert(event_letter(stream, false)).await.to_string();
-    assert_eq!(refusal(&db, &["replay", &event, OUT_OF_ORDER]), "stream-sealed");
-    assert_eq!(refusal(&db, &["dlq", "retry-by-service", &event]), "stream-sealed");
+    assert_eq!(
+        refusal(&db, &["replay", &event, OUT_OF_ORDER]),
+        "stream-sealed"
+    );
+    assert_eq!(
+        refusal(&db, &["dlq", "retry-by-service", &event]),
+        "stream-sealed"
+    );
     screens.add_text("outlook", outlook(&db, &event));
     done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
@@ -221,27 +304,44 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
 async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) {
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Archived", "NULL").await;
-    let letter = db.insert(event_letter(stream, true).reason(27).status(2)).await.to_string();
+    let letter = db
+        .insert(event_letter(stream, true).reason(27).status(2))
+        .await
+        .to_string();
     let replay = ["replay", &letter, OUT_OF_ORDER];
     assert_eq!(refusal(&db, &replay), "stream-archived");
 
     let request = format!("VALUES ('{stream}', 'Restoring', now(), now())");
-    db.execute(&format!("INSERT INTO wh_archive_restore_requests {request}")).await;
+    db.execute(&format!(
+        "INSERT INTO wh_archive_restore_requests {request}"
+    ))
+    .await;
     assert_eq!(refusal(&db, &replay), "awaits-restore");
-    db.execute("UPDATE wh_archive_restore_requests SET state = 'Failed', error = 'version_conflict'").await;
+    db.execute(
+        "UPDATE wh_archive_restore_requests SET state = 'Failed', error = 'version_conflict'",
+    )
+    .await;
     assert_eq!(refusal(&db, &replay), "restore-failed");
     assert!(outlook(&db, &letter).contains("version_conflict"));
-    db.execute("UPDATE wh_archive_restore_requests SET state = 'Restored'").await;
-    db.execute("UPDATE wh_stream_lifecycle SET state = 'Active'").await;
+    db.execute("UPDATE wh_archive_restore_requests SET state = 'Restored'")
+        .await;
+    db.execute("UPDATE wh_stream_lifecycle SET state = 'Active'")
+        .await;
     done(&db, &replay);
 }
 
 async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await.to_string();
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await
+        .to_string();
     db.execute("DELETE FROM wh_event_body").await;
-    assert_eq!(refusal(&db, &["replay", &letter, OUT_OF_ORDER]), "event-body-missing");
+    assert_eq!(
+        refusal(&db, &["replay", &letter, OUT_OF_ORDER]),
+        "event-body-missing"
+    );
 }
 
 async fn lateness_is_judged_by_version(db: TestDatabase) {
@@ -252,10 +352,14 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
             ids.reverse();
         }
         let [own, cursor] = ids;
-        db.insert(Row::stored_event(stream, own_version).id(own)).await;
-        db.insert(Row::stored_event(stream, cursor_version).id(cursor)).await;
+        db.insert(Row::stored_event(stream, own_version).id(own))
+            .await;
+        db.insert(Row::stored_event(stream, cursor_version).id(cursor))
+            .await;
         db.insert(Row::cursor(stream, Some(cursor))).await;
-        let letter = db.insert(DeadLetter::perspective().stream(stream).event(own)).await;
+        let letter = db
+            .insert(DeadLetter::perspective().stream(stream).event(own))
+            .await;
         change(&db, &["replay", &letter.to_string()]).expect_status(status);
     }
 }
@@ -269,22 +373,35 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
     done(&db, &["undo", &promote(&db, head)]);
 
     let promoted = promote(&db, head);
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{follower}'")).await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{follower}'"
+    ))
+    .await;
     assert_eq!(refusal(&db, &["undo", &promoted]), "out-of-order");
     assert_eq!(refusal(&db, &["replay", &head.to_string()]), "out-of-order");
-    assert_eq!(refusal(&db, &["dlq", "unhold", &head.to_string()]), "out-of-order");
+    assert_eq!(
+        refusal(&db, &["dlq", "unhold", &head.to_string()]),
+        "out-of-order"
+    );
     done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let (first, second) =
-        (db.insert(Row::stored_event(stream, 1)).await, db.insert(Row::stored_event(stream, 2)).await);
-    let promoted = promote(&db, db.insert(Row::perspective_event().stream(stream).event(first)).await);
+    let (first, second) = (
+        db.insert(Row::stored_event(stream, 1)).await,
+        db.insert(Row::stored_event(stream, 2)).await,
+    );
+    let promoted = promote(
+        &db,
+        db.insert(Row::perspective_event().stream(stream).event(first))
+            .await,
+    );
     db.insert(Row::cursor(stream, Some(second))).await;
     assert_eq!(refusal(&db, &["undo", &promoted]), "out-of-order");
     done(&db, &["undo", &promoted, OUT_OF_ORDER]);
-    let trigger = "SELECT rewind_trigger_event_id FROM wh_perspective_cursors WHERE status & 32 > 0";
+    let trigger =
+        "SELECT rewind_trigger_event_id FROM wh_perspective_cursors WHERE status & 32 > 0";
     assert_eq!(db.scalar::<Uuid>(trigger).await, first);
 }
 
@@ -295,26 +412,50 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
     for version in 1..=3 {
         events.push(db.insert(Row::stored_event(stream, version)).await);
     }
-    for (event, at) in
-        [(events[0], "2026-01-01T00:00:00.000001Z"), (events[2], "2026-01-01T00:00:00.000002Z")]
-    {
-        db.insert(Row::outbox().id(event).stream(stream).column("is_event", true).at(at)).await;
+    for (event, at) in [
+        (events[0], "2026-01-01T00:00:00.000001Z"),
+        (events[2], "2026-01-01T00:00:00.000002Z"),
+    ] {
+        db.insert(
+            Row::outbox()
+                .id(event)
+                .stream(stream)
+                .column("is_event", true)
+                .at(at),
+        )
+        .await;
     }
-    let letter = db.insert(DeadLetter::outbox().source(events[1]).stream(stream)).await.to_string();
+    let letter = db
+        .insert(DeadLetter::outbox().source(events[1]).stream(stream))
+        .await
+        .to_string();
     assert_eq!(refusal(&db, &["replay", &letter]), "out-of-order");
-    assert_eq!(done(&db, &["replay", &letter, OUT_OF_ORDER])["after"]["placed"], "tail");
+    assert_eq!(
+        done(&db, &["replay", &letter, OUT_OF_ORDER])["after"]["placed"],
+        "tail"
+    );
 }
 
 async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase) {
     let at_cap = db.insert(Row::inbox().attempts(10)).await.to_string();
     let past_cap = db.insert(Row::inbox().attempts(11)).await.to_string();
     done(&db, &["park", &at_cap, "--accept-deletion"]);
-    assert_eq!(refusal(&db, &["park", &past_cap, "--accept-deletion"]), "past-cap");
-    assert_eq!(refusal(&db, &["park", &past_cap, "--until", "+2h"]), "past-cap");
-    done(&db, &["park", &past_cap, "--accept-deletion", "--reset-attempts"]);
+    assert_eq!(
+        refusal(&db, &["park", &past_cap, "--accept-deletion"]),
+        "past-cap"
+    );
+    assert_eq!(
+        refusal(&db, &["park", &past_cap, "--until", "+2h"]),
+        "past-cap"
+    );
+    done(
+        &db,
+        &["park", &past_cap, "--accept-deletion", "--reset-attempts"],
+    );
     db.execute("SELECT perform_maintenance()").await;
     assert_eq!(
-        db.scalar::<i64>("SELECT count(*) FROM wh_inbox_state WHERE scheduled_for = 'infinity'").await,
+        db.scalar::<i64>("SELECT count(*) FROM wh_inbox_state WHERE scheduled_for = 'infinity'")
+            .await,
         2
     );
 }

@@ -16,10 +16,22 @@ const CONNECTING: usize = 2;
 /// Runs a change, which has to succeed. Returns its round trips and its operation.
 fn change(db: &TestDatabase, words: &[&str]) -> (usize, String) {
     let proxy = Proxy::new(db);
-    let change = Whizbang::new(db).env("WHIZBANG_DATABASE_URL", proxy.url()).args(words.iter().copied());
-    let report: Value = change.args(["--reason", "r", "--yes", "-o", "json"]).run().expect_status(0).json();
-    let operation = report["summary"]["operation_id"].as_str().unwrap().to_owned();
-    (proxy.round_trips() + CONNECTING * proxy.connections(), operation)
+    let change = Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", proxy.url())
+        .args(words.iter().copied());
+    let report: Value = change
+        .args(["--reason", "r", "--yes", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
+    let operation = report["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    (
+        proxy.round_trips() + CONNECTING * proxy.connections(),
+        operation,
+    )
 }
 
 #[tokio::test]
@@ -35,7 +47,10 @@ async fn a_single_change_takes_few_round_trips() {
         };
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
-        let id = db.insert(table.row().stream(stream).event(event).failed("timeout")).await.to_string();
+        let id = db
+            .insert(table.row().stream(stream).event(event).failed("timeout"))
+            .await
+            .to_string();
         let promote = ["promote", &id, "--generation", "g"];
 
         count("park", 25, &["park", &id, "--accept-deletion"]);

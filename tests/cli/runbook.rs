@@ -52,11 +52,16 @@ impl Book {
 
     fn command(&self, db: &TestDatabase, args: &[&str]) -> Whizbang {
         let file = self.folder.path().join("nightly.toml");
-        Whizbang::new(db).args(["runbook"]).args([file]).args(args.iter().copied())
+        Whizbang::new(db)
+            .args(["runbook"])
+            .args([file])
+            .args(args.iter().copied())
     }
 
     fn run(&self, db: &TestDatabase, args: &[&str]) -> Output {
-        self.command(db, &["-o", "json"]).args(args.iter().copied()).run()
+        self.command(db, &["-o", "json"])
+            .args(args.iter().copied())
+            .run()
     }
 }
 
@@ -66,7 +71,12 @@ fn steps(report: &Value) -> Vec<(String, String, Option<i64>)> {
         let text = |key: &str| row[key].as_str().unwrap().to_owned();
         (text("step"), text("result"), row["exit_code"].as_i64())
     };
-    report["data"].as_array().unwrap().iter().map(step).collect()
+    report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(step)
+        .collect()
 }
 
 fn step(name: &str, result: &str, exit: Option<i64>) -> (String, String, Option<i64>) {
@@ -80,13 +90,16 @@ async fn letters(db: &TestDatabase) {
 }
 
 async fn dispositions(db: &TestDatabase) -> Value {
-    db.scalar("SELECT jsonb_agg(d.operator_disposition) FROM wh_dead_letters AS d").await
+    db.scalar("SELECT jsonb_agg(d.operator_disposition) FROM wh_dead_letters AS d")
+        .await
 }
 
 async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     let mut screens = Screens::new();
     letters(&db).await;
-    let ran = Book::new(HOLD).run(&db, &["--yes", "--actor", "cron"]).expect_status(0);
+    let ran = Book::new(HOLD)
+        .run(&db, &["--yes", "--actor", "cron"])
+        .expect_status(0);
     let report = ran.json();
     assert_eq!(
         steps(&report),
@@ -99,7 +112,13 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     );
     let summary = &report["summary"];
     assert_eq!(
-        (&summary["matched"], &summary["done"], &summary["skipped"], &summary["failed"], &summary["pending"]),
+        (
+            &summary["matched"],
+            &summary["done"],
+            &summary["skipped"],
+            &summary["failed"],
+            &summary["pending"]
+        ),
         (&json!(4), &json!(3), &json!(1), &json!(0), &json!(0))
     );
     assert_eq!(dispositions(&db).await, json!([2, 2, 2]));
@@ -120,7 +139,13 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     );
     let whole = Whizbang::new(&db).args(["audit", "verify"]).run();
     whole.expect_status(0);
-    let undo = ["undo", summary["operation_id"].as_str().unwrap(), "--reason", "mistake", "--yes"];
+    let undo = [
+        "undo",
+        summary["operation_id"].as_str().unwrap(),
+        "--reason",
+        "mistake",
+        "--yes",
+    ];
     let refused = Whizbang::new(&db).args(undo).run().expect_status(6);
     screens.add(&refused);
 }
@@ -136,17 +161,28 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
         &format!(r#"["dlq", "note", "--yes", "{letter}", "--", "--dry-run"]"#),
         r#"["check", "--ack", "dead-letters", "--until", "+2h"]"#,
     ]
-    .map(|run| Book::new(&format!("reason = 'outage'\n[[step]]\nname = 'only'\nrun = {run}")));
+    .map(|run| {
+        Book::new(&format!(
+            "reason = 'outage'\n[[step]]\nname = 'only'\nrun = {run}"
+        ))
+    });
     let recorded = "SELECT count(*) FROM whizbang_operator.operations";
     for book in &books {
         book.run(&db, &["--dry-run"]).expect_status(0);
-        assert_eq!((db.checksum_wh_tables().await, db.scalar::<i64>(recorded).await), (before.clone(), 0));
+        assert_eq!(
+            (
+                db.checksum_wh_tables().await,
+                db.scalar::<i64>(recorded).await
+            ),
+            (before.clone(), 0)
+        );
     }
     let check = Book::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
     for (flags, is_recorded) in [(&["--dry-run"][..], false), (&[], true)] {
         check.run(&db, flags).expect_status(0);
         assert_eq!(
-            db.scalar::<bool>("SELECT EXISTS (SELECT FROM whizbang_operator.invariant_checks)").await,
+            db.scalar::<bool>("SELECT EXISTS (SELECT FROM whizbang_operator.invariant_checks)")
+                .await,
             is_recorded
         );
     }
@@ -155,23 +191,35 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
         let before: i64 = db.scalar(recorded).await;
         book.run(&db, &[]).expect_status(0);
         assert!(db.scalar::<i64>(recorded).await > before);
-        db.execute("UPDATE wh_dead_letters SET recovery_status = 0, operator_disposition = 0").await;
+        db.execute("UPDATE wh_dead_letters SET recovery_status = 0, operator_disposition = 0")
+            .await;
     }
 }
 
 async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     letters(&db).await;
-    let report = Book::new(HOLD).run(&db, &["--dry-run"]).expect_status(0).json();
+    let report = Book::new(HOLD)
+        .run(&db, &["--dry-run"])
+        .expect_status(0)
+        .json();
     assert_eq!(report["data"][1]["result"], "done");
-    assert_eq!(report["data"][1]["summary"]["ready"], 3, "what would be done: {report}");
     assert_eq!(
-        (&report["summary"]["dry_run"], &report["summary"]["operation_id"]),
+        report["data"][1]["summary"]["ready"], 3,
+        "what would be done: {report}"
+    );
+    assert_eq!(
+        (
+            &report["summary"]["dry_run"],
+            &report["summary"]["operation_id"]
+        ),
         (&json!(true), &Value::Null)
     );
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
     let recorded: Value = db
-        .scalar("SELECT to_jsonb(count(*)) FROM whizbang_operator.operations WHERE action <> 'migrate'")
+        .scalar(
+            "SELECT to_jsonb(count(*)) FROM whizbang_operator.operations WHERE action <> 'migrate'",
+        )
         .await;
     assert_eq!(recorded, 0);
     // How a change ends is not known before it is made.
@@ -185,8 +233,17 @@ name = "never"
 run = ["overview"]
 when = { step = "hold", summary = { matched = ">3", done = ">0" } }
 "#;
-    let report = Book::new(&format!("{HOLD}{after}")).run(&db, &["--dry-run"]).expect_status(0).json();
-    assert_eq!(steps(&report)[4..], [step("after", "done", Some(0)), step("never", "skipped", None)]);
+    let report = Book::new(&format!("{HOLD}{after}"))
+        .run(&db, &["--dry-run"])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        steps(&report)[4..],
+        [
+            step("after", "done", Some(0)),
+            step("never", "skipped", None)
+        ]
+    );
     screens.add_text("message", &report["data"][4]["message"]);
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
 }
@@ -218,20 +275,29 @@ async fn a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook(db: Tes
 const EXAMPLE: &str = include_str!("../../src/commands/runbook/example.toml");
 
 async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db: TestDatabase) {
-    let help = Whizbang::without_database().args(["runbook", "--help"]).run().expect_status(0);
+    let help = Whizbang::without_database()
+        .args(["runbook", "--help"])
+        .run()
+        .expect_status(0);
     assert!(help.stdout.contains(EXAMPLE.trim_end()), "{}", help.stdout);
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
     let book = Book::new(&example);
     db.insert(DeadLetter::alone().at("-1h").reason(8)).await;
-    assert_eq!(book.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"], 1);
+    assert_eq!(
+        book.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"],
+        1
+    );
     // Whether a later message of its stream has run is unknown, so that a replay leaves it alone.
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
     book.run(&db, &["--dry-run"]).expect_status(12);
     let paged = book.run(&db, &[]).expect_status(12);
     assert_eq!(
         steps(&paged.json()),
-        [step("replay", "done", Some(6)), step("page if messages stay", "failed", Some(12))]
+        [
+            step("replay", "done", Some(6)),
+            step("page if messages stay", "failed", Some(12))
+        ]
     );
     book.run(&db, &[]).expect_status(0);
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
@@ -249,11 +315,20 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     let run = |text: &str| {
         let book = Book::new(text);
         let file = book.folder.path().join("nightly.toml");
-        Whizbang::without_database().args(["runbook"]).args([file]).args(["--check"]).run()
+        Whizbang::without_database()
+            .args(["runbook"])
+            .args([file])
+            .args(["--check"])
+            .run()
     };
-    let example = Whizbang::without_database().args(["runbook", "--example"]).run().expect_status(0).stdout;
+    let example = Whizbang::without_database()
+        .args(["runbook", "--example"])
+        .run()
+        .expect_status(0)
+        .stdout;
     screens.add_text("stderr", &run(&example).expect_status(0).stderr);
-    let steps = "[[step]]\nname = \"a\"\nrun = [\"fnd\"]\n[[step]]\nname = \"b\"\nrun = [\"dlq list\"]\n";
+    let steps =
+        "[[step]]\nname = \"a\"\nrun = [\"fnd\"]\n[[step]]\nname = \"b\"\nrun = [\"dlq list\"]\n";
     screens.add_text("stderr", &run(steps).expect_status(78).stderr);
 }
 
@@ -264,7 +339,11 @@ async fn a_read_only_runbook_needs_no_record() {
     let book = Book::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
     book.run(&db, &[]).expect_status(0);
     let changing = Book::new(HOLD).run(&db, &["--yes"]).expect_status(7);
-    assert!(changing.stderr.contains("migrate run"), "{}", changing.stderr);
+    assert!(
+        changing.stderr.contains("migrate run"),
+        "{}",
+        changing.stderr
+    );
 }
 
 #[tokio::test]
@@ -272,19 +351,29 @@ async fn a_runbook_runs_once_at_a_time() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     // The lock is keyed by the runbook's name. Here another session holds it.
-    let slow = Book::new("[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n");
+    let slow = Book::new(
+        "[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n",
+    );
     let mut blocker = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
         .execute(&mut blocker)
         .await
         .unwrap();
-    let first = slow.command(&db, &["--statement-timeout", "20s", "--lock-timeout", "20s"]).spawn();
+    let first = slow
+        .command(
+            &db,
+            &["--statement-timeout", "20s", "--lock-timeout", "20s"],
+        )
+        .spawn();
     // Only one that has the lock keeps the second from running.
     db.until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
     screens.add_text("stderr", &second.stderr);
     slow.run(&db, &["--skip-if-running"]).expect_status(0);
-    sqlx::raw_sql("ROLLBACK").execute(&mut blocker).await.unwrap();
+    sqlx::raw_sql("ROLLBACK")
+        .execute(&mut blocker)
+        .await
+        .unwrap();
     first.wait().expect_status(0);
 }
 
@@ -301,7 +390,13 @@ async fn a_step_over_its_time_is_stopped_and_the_rest_is_not_run() {
         .await
         .unwrap();
     let ran = book.run(&db, &[]).expect_status(10);
-    assert_eq!(steps(&ran.json()), [step("slow", "failed", Some(10)), step("rest", "not-run", None)]);
+    assert_eq!(
+        steps(&ran.json()),
+        [
+            step("slow", "failed", Some(10)),
+            step("rest", "not-run", None)
+        ]
+    );
 }
 
 /// Steps that wait for a lock.
@@ -309,14 +404,28 @@ const WAITING: &str = "SELECT count(*) FROM pg_stat_activity
                        WHERE wait_event_type = 'Lock' AND datname = current_database()";
 
 /// Starts a runbook whose first step waits for the transaction that is returned.
-async fn held_up(db: &TestDatabase, book: &Book) -> (crate::support::command::Running, sqlx::PgConnection) {
+async fn held_up(
+    db: &TestDatabase,
+    book: &Book,
+) -> (crate::support::command::Running, sqlx::PgConnection) {
     letters(db).await;
     let mut blocker = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
         .execute(&mut blocker)
         .await
         .unwrap();
-    let running = book.command(db, &["--yes", "--lock-timeout", "30s", "--statement-timeout", "30s"]).spawn();
+    let running = book
+        .command(
+            db,
+            &[
+                "--yes",
+                "--lock-timeout",
+                "30s",
+                "--statement-timeout",
+                "30s",
+            ],
+        )
+        .spawn();
     let begun = Instant::now();
     while db.scalar::<i64>(WAITING).await == 0 {
         assert!(begun.elapsed() < Duration::from_secs(20), "no step waits");
@@ -333,7 +442,10 @@ async fn a_runbook_that_is_killed_takes_its_step_along() {
     // The next run may start immediately, and must not overlap with this step.
     let begun = Instant::now();
     while db.scalar::<i64>(WAITING).await > 0 {
-        assert!(begun.elapsed() < Duration::from_secs(10), "the step goes on");
+        assert!(
+            begun.elapsed() < Duration::from_secs(10),
+            "the step goes on"
+        );
     }
 }
 
@@ -346,16 +458,30 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     running.signal(nix::sys::signal::Signal::SIGTERM);
     let stopped = running.wait();
     assert_eq!(stopped.status, 130, "{stopped:#?}");
-    assert_eq!(db.scalar::<i64>(WAITING).await, 0, "the step is gone, and its statement");
-    sqlx::raw_sql("ROLLBACK").execute(&mut blocker).await.unwrap();
+    assert_eq!(
+        db.scalar::<i64>(WAITING).await,
+        0,
+        "the step is gone, and its statement"
+    );
+    sqlx::raw_sql("ROLLBACK")
+        .execute(&mut blocker)
+        .await
+        .unwrap();
     let operation: Value = db
-        .scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o WHERE o.action = 'runbook'")
+        .scalar(
+            "SELECT to_jsonb(o) FROM whizbang_operator.operations AS o WHERE o.action = 'runbook'",
+        )
         .await;
-    assert_eq!((&operation["state"], &operation["settled_at"]), (&json!("running"), &Value::Null));
+    assert_eq!(
+        (&operation["state"], &operation["settled_at"]),
+        (&json!("running"), &Value::Null)
+    );
     let id = operation["operation_id"].as_str().unwrap();
     for verb in ["resume", "cancel"] {
-        let refused =
-            Whizbang::new(&db).args(["operation", verb, id, "--reason", "go on"]).run().expect_status(6);
+        let refused = Whizbang::new(&db)
+            .args(["operation", verb, id, "--reason", "go on"])
+            .run()
+            .expect_status(6);
         screens.add(&refused);
     }
     // The lock went with it.
@@ -372,7 +498,13 @@ async fn no_password_appears_in_step_arguments() {
         .args(["--database-url", &db.operator_url(), "-o", "json", "--wide"])
         .run();
     let report = ran.expect_status(0).json();
-    assert!(!report["data"][0]["command"].as_str().unwrap().contains("postgres"), "{report}");
+    assert!(
+        !report["data"][0]["command"]
+            .as_str()
+            .unwrap()
+            .contains("postgres"),
+        "{report}"
+    );
 }
 
 #[tokio::test]
@@ -380,7 +512,9 @@ async fn a_wrong_runbook_runs_nothing() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     letters(&db).await;
-    let book = Book::new(&format!("{HOLD}[[step]]\nname = \"bad\"\nrun = [\"dlq\", \"lst\"]\n"));
+    let book = Book::new(&format!(
+        "{HOLD}[[step]]\nname = \"bad\"\nrun = [\"dlq\", \"lst\"]\n"
+    ));
     for args in [&["--yes"][..], &["--check"]] {
         let refused = book.run(&db, args).expect_status(78);
         screens.add_text("stderr", &refused.stderr);
@@ -396,12 +530,25 @@ async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let proxies = [Proxy::new(&db), Proxy::new(&db)];
     let step = |n: u8| format!("[[step]]\nname = \"{n}\"\nrun = [\"overview\"]\n");
     let book = Book::new(&(1..=6).map(step).collect::<String>());
-    let [first, second] = proxies.each_ref().map(|proxy| url::Url::parse(proxy.url()).unwrap());
-    let both = format!("127.0.0.1:{},127.0.0.1:{}", first.port().unwrap(), second.port().unwrap());
-    let url = first.as_str().replace(&format!("127.0.0.1:{}", first.port().unwrap()), &both);
-    let program =
-        book.command(&db, &[]).env("WHIZBANG_DATABASE_URL", format!("{url}&load_balance_hosts=random"));
+    let [first, second] = proxies
+        .each_ref()
+        .map(|proxy| url::Url::parse(proxy.url()).unwrap());
+    let both = format!(
+        "127.0.0.1:{},127.0.0.1:{}",
+        first.port().unwrap(),
+        second.port().unwrap()
+    );
+    let url = first
+        .as_str()
+        .replace(&format!("127.0.0.1:{}", first.port().unwrap()), &both);
+    let program = book.command(&db, &[]).env(
+        "WHIZBANG_DATABASE_URL",
+        format!("{url}&load_balance_hosts=random"),
+    );
     program.run().expect_status(0);
-    let used = proxies.iter().filter(|proxy| proxy.connections() > 0).count();
+    let used = proxies
+        .iter()
+        .filter(|proxy| proxy.connections() > 0)
+        .count();
     assert_eq!(used, 1);
 }

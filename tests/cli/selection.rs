@@ -25,11 +25,15 @@ on_every_era!(always: an_id_in_two_tables_is_changed_only_where_the_filter_match
 
 on_eras!([era_d D, era_e E, era_e_plus EPlus] inbox_rows_without_their_state_are_found);
 
-const CAUSES: [&str; 2] =
-    ["System.TimeoutException: order 17 took too long", "System.IO.IOException: disk 3 is full"];
+const CAUSES: [&str; 2] = [
+    "System.TimeoutException: order 17 took too long",
+    "System.IO.IOException: disk 3 is full",
+];
 
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(args.iter().copied()).args(["-o", "json"])
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(["-o", "json"])
 }
 
 fn change(db: &TestDatabase, args: &[&str]) -> Whizbang {
@@ -47,13 +51,21 @@ fn done(output: &Output) -> u64 {
 /// What a list has, without what was never there.
 fn listed(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
     let words = [&list[..], filter, &["--limit", "1000"]].concat();
-    program(db, &words).run().expect_status(0).json()["data"].as_array().unwrap().clone()
+    program(db, &words).run().expect_status(0).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 fn counted(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
     let words = [&[noun, "histogram", "--by", "reason"], filter].concat();
     let histogram = program(db, &words).run().expect_status(0).json();
-    histogram["data"].as_array().unwrap().iter().map(|group| group["count"].as_u64().unwrap()).sum()
+    histogram["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|group| group["count"].as_u64().unwrap())
+        .sum()
 }
 
 /// Failed rows of the three tables that differ in everything that a filter may ask for.
@@ -62,18 +74,31 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
     for table in WorkTable::ALL {
         for nth in 0..8 {
             let name = ["Sel.Placed", "Sel.Paid", "Other.Placed"][nth % 3];
-            let row = table.row().failed(CAUSES[nth % 2]).scheduled_in("1h").reason([1, 5][nth % 2]);
-            let row = row.attempts([0, 3, 12, 40][nth % 4]).failures([0, 3, 12, 40][nth % 4]);
+            let row = table
+                .row()
+                .failed(CAUSES[nth % 2])
+                .scheduled_in("1h")
+                .reason([1, 5][nth % 2]);
+            let row = row
+                .attempts([0, 3, 12, 40][nth % 4])
+                .failures([0, 3, 12, 40][nth % 4]);
             let row = row.at(["-1h", "-3days"][usize::from(nth > 4)]);
             let row = if nth < 3 { row.stream(stream) } else { row };
             let row = match table {
-                WorkTable::Outbox => row.destination(["orders", "bills"][nth % 2]).message_type(name),
+                WorkTable::Outbox => row
+                    .destination(["orders", "bills"][nth % 2])
+                    .message_type(name),
                 WorkTable::Inbox => row.message_type(name),
                 WorkTable::Perspective => row.perspective(name),
             };
             let tenant = ["acme", "umbrella"][nth % 2];
             let scope = serde_json::json!({"t": tenant});
-            db.insert(if table == WorkTable::Perspective { row } else { row.scope(scope) }).await;
+            db.insert(if table == WorkTable::Perspective {
+                row
+            } else {
+                row.scope(scope)
+            })
+            .await;
         }
     }
     stream
@@ -92,11 +117,22 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
         (&["--type", "Sel.Paid", "--type", "Other.*"], 1..24),
         (&["--destination", "ord*"], 4..5),
         (&["--handler", "Place*"], 8..9),
-        (&["--perspective", "Sel.P*", "--perspective", "Other.*"], 8..9),
+        (
+            &["--perspective", "Sel.P*", "--perspective", "Other.*"],
+            8..9,
+        ),
         (&["--stream", &stream], 9..10),
         (&["--signature", signature], 12..13),
         (&["--error-contains", "disk 3"], 12..13),
-        (&["--error-matches", "order [0-9]+ took", "--error-matches", "^nothing"], 12..13),
+        (
+            &[
+                "--error-matches",
+                "order [0-9]+ took",
+                "--error-matches",
+                "^nothing",
+            ],
+            12..13,
+        ),
         (&["--attempts", ">3"], 12..13),
         (&["--attempts", "<=3"], 12..13),
         (&["--never-attempted"], 6..7),
@@ -105,15 +141,25 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     ];
     for (filter, expected) in filters {
         let any = [filter, &["--min-attempts", "0"]].concat();
-        let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) { filter } else { &any };
+        let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
+            filter
+        } else {
+            &any
+        };
         let found = listed(&db, ["poison", "list"], any).len();
         assert!(expected.contains(&found), "{filter:?}: {found}");
         assert_eq!(counted(&db, "poison", filter), found as u64, "{filter:?}");
-        let plan = change(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat()).run().expect_status(0);
+        let plan = change(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat())
+            .run()
+            .expect_status(0);
         assert_eq!(matched(&plan), found as u64, "{filter:?}");
         let by = |by: &str| -> u64 {
             let lines = plan.json()["data"].as_array().unwrap().clone();
-            lines.iter().filter(|line| line["by"] == by).map(|line| line["count"].as_u64().unwrap()).sum()
+            lines
+                .iter()
+                .filter(|line| line["by"] == by)
+                .map(|line| line["count"].as_u64().unwrap())
+                .sum()
         };
         for what in ["all", "table", "reason", "type", "signature"] {
             assert_eq!(by(what), found as u64, "{filter:?} by {what}");
@@ -124,8 +170,17 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
 /// Nothing claims such a row, and `retry` is its cure.
 async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let lost = || Row::inbox().message_type("Lost.Placed").stream(stream).at("-2h").without_state();
-    let ids = [db.insert(lost()).await.to_string(), db.insert(lost()).await.to_string()];
+    let lost = || {
+        Row::inbox()
+            .message_type("Lost.Placed")
+            .stream(stream)
+            .at("-2h")
+            .without_state()
+    };
+    let ids = [
+        db.insert(lost()).await.to_string(),
+        db.insert(lost()).await.to_string(),
+    ];
     db.insert(Row::inbox().message_type("Sel.Placed")).await;
     let stream = stream.to_string();
     let filters: [(&[&str], usize); 13] = [
@@ -144,26 +199,46 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         (&["--failed-only"], 0),
     ];
     for (filter, expected) in filters {
-        let any: &[&str] =
-            if filter.iter().any(|word| word.contains("attempt")) { &[] } else { &["--min-attempts", "0"] };
-        assert_eq!(listed(&db, ["poison", "list"], &[filter, any].concat()).len(), expected, "{filter:?}");
-        let plan = change(&db, &[&["retry", "--all", "--dry-run"], filter].concat()).run().expect_status(0);
+        let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
+            &[]
+        } else {
+            &["--min-attempts", "0"]
+        };
+        assert_eq!(
+            listed(&db, ["poison", "list"], &[filter, any].concat()).len(),
+            expected,
+            "{filter:?}"
+        );
+        let plan = change(&db, &[&["retry", "--all", "--dry-run"], filter].concat())
+            .run()
+            .expect_status(0);
         assert_eq!(matched(&plan), expected as u64, "{filter:?}");
     }
-    for verb in
-        [&["park", "--accept-deletion"][..], &["unpark"], &["release"], &["promote", "--generation", "g"]]
-    {
+    for verb in [
+        &["park", "--accept-deletion"][..],
+        &["unpark"],
+        &["release"],
+        &["promote", "--generation", "g"],
+    ] {
         for which in [&["--type", "Lost.*"][..], &[&ids[0], &ids[1]]] {
-            let refused = change(&db, &[verb, which, &["--yes"]].concat()).run().expect_status(6);
+            let refused = change(&db, &[verb, which, &["--yes"]].concat())
+                .run()
+                .expect_status(6);
             for row in refused.json()["data"].as_array().unwrap() {
                 assert_eq!(row["code"], "state-missing", "{verb:?} {which:?}");
             }
         }
     }
-    let stateless =
-        "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s USING (message_id) WHERE s IS NULL";
+    let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s USING (message_id) WHERE s IS NULL";
     assert_eq!(db.scalar::<i64>(stateless).await, 2);
-    assert_eq!(done(&change(&db, &["retry", "--all", "--yes"]).run().expect_status(0)), 3);
+    assert_eq!(
+        done(
+            &change(&db, &["retry", "--all", "--yes"])
+                .run()
+                .expect_status(0)
+        ),
+        3
+    );
     assert_eq!(db.scalar::<i64>(stateless).await, 0);
 }
 
@@ -171,10 +246,22 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for table in WorkTable::ALL {
         for nth in 0..6 {
-            let letter = table.dead_letter().error(CAUSES[nth % 2]).reason([1, 5][nth % 2]);
-            let letter = letter.attempts([0, 10, 12][nth % 3]).generation(["1.4.2", "1.4.3"][nth % 2]);
-            let letter = letter.status([0, 2, 4][nth % 3]).metadata(serde_json::json!({"tenant": nth % 2}));
-            db.insert(if nth < 2 { letter.stream(stream) } else { letter }).await;
+            let letter = table
+                .dead_letter()
+                .error(CAUSES[nth % 2])
+                .reason([1, 5][nth % 2]);
+            let letter = letter
+                .attempts([0, 10, 12][nth % 3])
+                .generation(["1.4.2", "1.4.3"][nth % 2]);
+            let letter = letter
+                .status([0, 2, 4][nth % 3])
+                .metadata(serde_json::json!({"tenant": nth % 2}));
+            db.insert(if nth < 2 {
+                letter.stream(stream)
+            } else {
+                letter
+            })
+            .await;
         }
     }
     let stream = stream.to_string();
@@ -198,10 +285,22 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
         (&["--where", "metadata.tenant=1"], 9),
     ];
     for (filter, expected) in filters {
-        assert_eq!(listed(&db, ["dlq", "list"], filter).len(), expected, "{filter:?}");
+        assert_eq!(
+            listed(&db, ["dlq", "list"], filter).len(),
+            expected,
+            "{filter:?}"
+        );
         assert_eq!(counted(&db, "dlq", filter), expected as u64, "{filter:?}");
-        let plan = change(&db, &[&["dlq", "give-up", "--all"], filter, &["--dry-run"]].concat()).run();
-        assert_eq!(matched(&plan.expect_status(0)), expected as u64, "{filter:?}");
+        let plan = change(
+            &db,
+            &[&["dlq", "give-up", "--all"], filter, &["--dry-run"]].concat(),
+        )
+        .run();
+        assert_eq!(
+            matched(&plan.expect_status(0)),
+            expected as u64,
+            "{filter:?}"
+        );
     }
 }
 
@@ -209,16 +308,23 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
 async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase) {
     for nth in [0, 0, 1, 0, 2, 3, 4, 5, 0, 6, 0, 6, 1, 1] {
         let error = ["Io", "Timeout", "Socket", "Json", "Sql", "Http", "Format"][nth];
-        db.insert(DeadLetter::outbox().error(&format!("System.{error}Exception: no"))).await;
+        db.insert(DeadLetter::outbox().error(&format!("System.{error}Exception: no")))
+            .await;
     }
     let counts = |lines: Vec<Value>, signature: &str| -> BTreeMap<String, u64> {
-        let count =
-            |line: &Value| (line[signature].as_str().unwrap().to_owned(), line["count"].as_u64().unwrap());
+        let count = |line: &Value| {
+            (
+                line[signature].as_str().unwrap().to_owned(),
+                line["count"].as_u64().unwrap(),
+            )
+        };
         lines.iter().map(count).collect()
     };
     let groups = counts(listed(&db, ["dlq", "groups"], &[]), "signature");
     assert_eq!(groups.values().copied().max(), Some(5));
-    let plan = change(&db, &["dlq", "give-up", "--all", "--dry-run"]).run().expect_status(0);
+    let plan = change(&db, &["dlq", "give-up", "--all", "--dry-run"])
+        .run()
+        .expect_status(0);
     let mut lines = plan.json()["data"].as_array().unwrap().clone();
     lines.retain(|line| line["by"] == "signature");
     assert_eq!(counts(lines, "value"), groups);
@@ -228,11 +334,14 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
     if db.era() == crate::support::era::Era::EPlus {
         // `park` refuses an inbox row that the service's maintenance would dead-letter.
-        db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)").await;
+        db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)")
+            .await;
     }
     let is = async |condition: &str| -> i64 {
         let inbox = match db.era() {
-            crate::support::era::Era::D | crate::support::era::Era::E | crate::support::era::Era::EPlus => {
+            crate::support::era::Era::D
+            | crate::support::era::Era::E
+            | crate::support::era::Era::EPlus => {
                 "wh_inbox AS i JOIN wh_inbox_state USING (message_id)"
             }
             _ => "wh_inbox",
@@ -245,10 +354,26 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         .await
     };
     let steps: [(&[&str], &str, i64); 5] = [
-        (&["park", "--accept-deletion"], "scheduled_for = 'infinity'", 18),
-        (&["unpark", "--keep-attempts"], "scheduled_for > now() AND scheduled_for < 'infinity'", 18),
-        (&["retry", "--reset-attempts"], "scheduled_for IS NULL AND attempts = 0", 18),
-        (&["retry", "--at", "+2h"], "scheduled_for > now() + interval '1h'", 18),
+        (
+            &["park", "--accept-deletion"],
+            "scheduled_for = 'infinity'",
+            18,
+        ),
+        (
+            &["unpark", "--keep-attempts"],
+            "scheduled_for > now() AND scheduled_for < 'infinity'",
+            18,
+        ),
+        (
+            &["retry", "--reset-attempts"],
+            "scheduled_for IS NULL AND attempts = 0",
+            18,
+        ),
+        (
+            &["retry", "--at", "+2h"],
+            "scheduled_for > now() + interval '1h'",
+            18,
+        ),
         (
             &[
                 "promote",
@@ -269,9 +394,27 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         let words = [verb, &["--type", "Sel.*", "--chunk", "5"]].concat();
         let changed = if nth % 2 == 0 {
             // The options are those of the plan, whoever applies it.
-            let plan = change(&db, &[&words[..], &["--plan-only"]].concat()).run().expect_status(0);
-            let operation = plan.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-            change(&db, &["operation", "apply", &operation, "--yes", "--chunk", "4", "--actor", "bea"]).run()
+            let plan = change(&db, &[&words[..], &["--plan-only"]].concat())
+                .run()
+                .expect_status(0);
+            let operation = plan.json()["summary"]["operation_id"]
+                .as_str()
+                .unwrap()
+                .to_owned();
+            change(
+                &db,
+                &[
+                    "operation",
+                    "apply",
+                    &operation,
+                    "--yes",
+                    "--chunk",
+                    "4",
+                    "--actor",
+                    "bea",
+                ],
+            )
+            .run()
         } else {
             change(&db, &[&words[..], &["--yes"]].concat()).run()
         };
@@ -286,9 +429,14 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         18
     );
     // What nobody holds is released from nobody.
-    let released = change(&db, &["release", "--all", "--yes"]).run().expect_status(0);
+    let released = change(&db, &["release", "--all", "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(matched(&released), 0);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDatabase) {
@@ -298,16 +446,39 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         db.insert(Row::inbox().id(id).message_type("Twin")).await;
     }
     let parked = async |db: &TestDatabase| -> (i64, i64) {
-        let inbox = if db.era() >= crate::support::era::Era::D { "wh_inbox_state" } else { "wh_inbox" };
-        let count = |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
-        (db.scalar(&count("wh_outbox")).await, db.scalar(&count(inbox)).await)
+        let inbox = if db.era() >= crate::support::era::Era::D {
+            "wh_inbox_state"
+        } else {
+            "wh_inbox"
+        };
+        let count =
+            |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+        (
+            db.scalar(&count("wh_outbox")).await,
+            db.scalar(&count(inbox)).await,
+        )
     };
-    let park = ["park", "--type", "Twin", "--accept-deletion", "--yes", "--chunk", "4"];
-    let changed = change(&db, &[&park[..], &["--table", "inbox"]].concat()).run().expect_status(0);
+    let park = [
+        "park",
+        "--type",
+        "Twin",
+        "--accept-deletion",
+        "--yes",
+        "--chunk",
+        "4",
+    ];
+    let changed = change(&db, &[&park[..], &["--table", "inbox"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!((done(&changed), parked(&db).await), (6, (0, 6)));
     let changed = change(&db, &park).run().expect_status(0);
-    assert_eq!((matched(&changed), done(&changed), parked(&db).await), (6, 6, (6, 6)));
-    let changed = change(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"]).run().expect_status(0);
+    assert_eq!(
+        (matched(&changed), done(&changed), parked(&db).await),
+        (6, 6, (6, 6))
+    );
+    let changed = change(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"])
+        .run()
+        .expect_status(0);
     assert_eq!((done(&changed), parked(&db).await), (12, (0, 0)));
 }
 
@@ -316,14 +487,22 @@ async fn a_table_alone_selects_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
-    let verbs: [&[&str]; 4] =
-        [&["promote", "--generation", "g"], &["park"], &["replay"], &["dlq", "note", "seen"]];
+    let verbs: [&[&str]; 4] = [
+        &["promote", "--generation", "g"],
+        &["park"],
+        &["replay"],
+        &["dlq", "note", "seen"],
+    ];
     for verb in verbs {
         let lost = [verb, &["--table", "outbox", "--yes"]].concat();
         let refused = change(&db, &lost).run().expect_status(2);
         screens.add(&refused);
         let all = [verb, &["--table", "outbox", "--all", "--dry-run"]].concat();
-        assert_eq!(matched(&change(&db, &all).run().expect_status(0)), 1, "{verb:?}");
+        assert_eq!(
+            matched(&change(&db, &all).run().expect_status(0)),
+            1,
+            "{verb:?}"
+        );
     }
 }
 
@@ -331,15 +510,34 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     for name in ["Noted.A", "Noted.B", "Other"] {
         db.insert(DeadLetter::outbox().message_type(name)).await;
     }
-    let noted = change(&db, &["dlq", "note", "--type", "Noted.*", "seen by the vendor", "--yes"]).run();
+    let noted = change(
+        &db,
+        &[
+            "dlq",
+            "note",
+            "--type",
+            "Noted.*",
+            "seen by the vendor",
+            "--yes",
+        ],
+    )
+    .run();
     assert_eq!(done(&noted.expect_status(0)), 2);
     let with: i64 = db
-        .scalar("SELECT count(*) FROM wh_dead_letters WHERE operator_notes LIKE '%seen by the vendor%'")
+        .scalar(
+            "SELECT count(*) FROM wh_dead_letters WHERE operator_notes LIKE '%seen by the vendor%'",
+        )
         .await;
     assert_eq!(with, 2);
 }
 
 async fn an_invalid_regular_expression_is_named(db: TestDatabase) {
-    let failed = program(&db, &["dlq", "list", "--error-matches", "("]).run().expect_status(2);
-    assert!(failed.stderr.contains("regular expression"), "{}", failed.stderr);
+    let failed = program(&db, &["dlq", "list", "--error-matches", "("])
+        .run()
+        .expect_status(2);
+    assert!(
+        failed.stderr.contains("regular expression"),
+        "{}",
+        failed.stderr
+    );
 }

@@ -10,7 +10,10 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::screens::Screens;
 
-on_every_era!(an_overdue_rewind_is_reported, rows_that_maintenance_should_have_deleted_are_reported);
+on_every_era!(
+    an_overdue_rewind_is_reported,
+    rows_that_maintenance_should_have_deleted_are_reported
+);
 
 async fn running_service() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
@@ -23,7 +26,10 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 }
 
 fn data(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
-    run(db, &[args, &["-o", "json"]].concat()).json()["data"].as_array().unwrap().clone()
+    run(db, &[args, &["-o", "json"]].concat()).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 fn lane(db: &TestDatabase, stream: Uuid) -> Value {
@@ -34,22 +40,46 @@ fn lane(db: &TestDatabase, stream: Uuid) -> Value {
 fn assert_ok(db: &TestDatabase, check: &str) {
     run(db, &["check", check]).expect_status(0);
     let needs = data(db, &["overview"]).remove(0)["needs"].clone();
-    assert!(!needs.as_array().unwrap().iter().any(|need| need["check"] == check), "{needs}");
+    assert!(
+        !needs
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|need| need["check"] == check),
+        "{needs}"
+    );
 }
 
 /// Asserts that each command reports the problem with `evidence` in its text. `state` is the exit code of the check.
 #[track_caller]
 fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evidence: &str) {
-    assert!(run(db, &["check", check]).expect_status(state).stdout.contains(evidence));
+    assert!(
+        run(db, &["check", check])
+            .expect_status(state)
+            .stdout
+            .contains(evidence)
+    );
     let needs = data(db, &["overview"]).remove(0)["needs"].clone();
-    let need = needs.as_array().unwrap().iter().find(|need| need["check"] == check).expect("a need");
-    assert!(need["remedy"].as_str().unwrap().contains(evidence), "{need}");
+    let need = needs
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|need| need["check"] == check)
+        .expect("a need");
+    assert!(
+        need["remedy"].as_str().unwrap().contains(evidence),
+        "{need}"
+    );
     let sample = format!("check=\"{check}\"}} {state}");
     assert!(run(db, &["metrics"]).stdout.contains(&sample), "{sample}");
-    let names_it =
-        |row: &Value| row["status"] == "problem" && row["finding"].as_str().unwrap().contains(evidence);
+    let names_it = |row: &Value| {
+        row["status"] == "problem" && row["finding"].as_str().unwrap().contains(evidence)
+    };
     assert!(data(db, &["doctor"]).iter().any(names_it));
-    for args in [&["stream", "blocked"][..], &["stream", "blocked", &stream.to_string()]] {
+    for args in [
+        &["stream", "blocked"][..],
+        &["stream", "blocked", &stream.to_string()],
+    ] {
         let output = run(db, args).expect_status(0);
         assert!(output.stderr.contains(evidence), "{output:#?}");
     }
@@ -65,12 +95,30 @@ async fn waiting_message(db: &TestDatabase) -> Uuid {
 async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
-    db.insert(Row::schedule(0).stream(stream).column("next_fire_at", time("-6h")).status(1)).await;
+    db.insert(
+        Row::schedule(0)
+            .stream(stream)
+            .column("next_fire_at", time("-6h"))
+            .status(1),
+    )
+    .await;
     assert_ok(&db, "schedules");
     db.execute("UPDATE wh_schedules SET status = 0").await;
     assert_reported(&db, "schedules", 1, stream, "nightly-invoice");
     run(&db, &["check"]).expect_status(1);
-    run(&db, &["check", "--ack", "schedules", "--until", "+1h", "--reason", "known"]).expect_status(0);
+    run(
+        &db,
+        &[
+            "check",
+            "--ack",
+            "schedules",
+            "--until",
+            "+1h",
+            "--reason",
+            "known",
+        ],
+    )
+    .expect_status(0);
     run(&db, &["check"]).expect_status(0);
 }
 
@@ -79,13 +127,22 @@ async fn an_instance_on_standby_does_not_count_as_working() {
     let mut screens = Screens::new();
     let db = running_service().await;
     let stream = waiting_message(&db).await;
-    db.execute("UPDATE wh_service_instances SET lifecycle_phase = 'StandingBy', startup_stage = 70").await;
+    db.execute(
+        "UPDATE wh_service_instances SET lifecycle_phase = 'StandingBy', startup_stage = 70",
+    )
+    .await;
     assert_reported(&db, "instances", 2, stream, "StandingBy");
     let stuck = lane(&db, stream);
-    assert_eq!([&stuck["cause"], &stuck["state"]], ["instance-not-claiming", "stalled"]);
+    assert_eq!(
+        [&stuck["cause"], &stuck["state"]],
+        ["instance-not-claiming", "stalled"]
+    );
     screens.add(&run(&db, &["check", "instances"]).expect_status(2));
 
-    let message = run(&db, &["message", "show", stuck["message_id"].as_str().unwrap()]);
+    let message = run(
+        &db,
+        &["message", "show", stuck["message_id"].as_str().unwrap()],
+    );
     assert!(message.stderr.contains("StandingBy"), "{message:#?}");
 
     let working = db.insert(Row::live_instance()).await;
@@ -142,7 +199,8 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     .await;
     assert_reported(&db, "roles", 1, stream, "maintainer");
     assert_eq!(data(&db, &["check", "roles"])[0]["measures"][0]["value"], 2);
-    db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'").await;
+    db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
+        .await;
     assert_ok(&db, "roles");
 }
 
@@ -150,14 +208,26 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    db.insert(Row::cursor(stream, Some(event)).status(34).column("rewind_flagged_at", time("-1m"))).await;
+    db.insert(
+        Row::cursor(stream, Some(event))
+            .status(34)
+            .column("rewind_flagged_at", time("-1m")),
+    )
+    .await;
     assert_ok(&db, "rewinds");
-    db.execute("UPDATE wh_perspective_cursors SET rewind_first_flagged_at = now() - interval '3 days'").await;
+    db.execute(
+        "UPDATE wh_perspective_cursors SET rewind_first_flagged_at = now() - interval '3 days'",
+    )
+    .await;
     assert_reported(&db, "rewinds", 1, stream, "OrderSummary");
 
-    db.insert(Row::perspective_event().stream(stream).event(event)).await;
+    db.insert(Row::perspective_event().stream(stream).event(event))
+        .await;
     assert_eq!(lane(&db, stream)["state"], "stalled");
-    assert_eq!(data(&db, &["stream", "blocked", "--stalled"])[0]["cause"], "cursor-rewinding");
+    assert_eq!(
+        data(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
+        "cursor-rewinding"
+    );
 }
 
 #[tokio::test]
@@ -169,15 +239,22 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
          FROM generate_series(1, 21000) AS n",
     )
     .await;
-    let quick = data(&db, &["check"]).into_iter().find(|row| row["check"] == "rewinds").expect("a hint");
-    assert!(quick["command"].as_str().unwrap().contains("check rewinds"), "{quick}");
+    let quick = data(&db, &["check"])
+        .into_iter()
+        .find(|row| row["check"] == "rewinds")
+        .expect("a hint");
+    assert!(
+        quick["command"].as_str().unwrap().contains("check rewinds"),
+        "{quick}"
+    );
     run(&db, &["check", "rewinds"]).expect_status(1);
 }
 
 async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = waiting_message(&db).await;
-    db.insert(Row::deduplication(Uuid::now_v7(), 1).column("first_seen_at", time("-50d"))).await;
+    db.insert(Row::deduplication(Uuid::now_v7(), 1).column("first_seen_at", time("-50d")))
+        .await;
     assert_reported(&db, "maintenance", 1, stream, "wh_message_deduplication");
     let set = |key: &str, value: &str| {
         format!(
@@ -198,15 +275,33 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
     let db = running_service().await;
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let item =
-        db.insert(Row::perspective_event().stream(stream).event(event).attempts(340)).await.to_string();
+    let item = db
+        .insert(
+            Row::perspective_event()
+                .stream(stream)
+                .event(event)
+                .attempts(340),
+        )
+        .await
+        .to_string();
     assert_ok(&db, "event-bodies");
     db.execute("DELETE FROM wh_event_body").await;
     assert_reported(&db, "event-bodies", 1, stream, &item);
-    assert_eq!(data(&db, &["stream", "blocked", "--stalled"])[0]["cause"], "never-event-body-missing");
+    assert_eq!(
+        data(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
+        "never-event-body-missing"
+    );
     let remedy = lane(&db, stream)["remedies"][0]["command"].clone();
     assert!(remedy.as_str().unwrap().contains("--give-up"), "{remedy}");
-    let give_up = ["promote", &item, "--table", "perspective", "--give-up", "--generation", "1"];
+    let give_up = [
+        "promote",
+        &item,
+        "--table",
+        "perspective",
+        "--give-up",
+        "--generation",
+        "1",
+    ];
     run(&db, &[&give_up[..], &["--reason", "r", "--yes"]].concat()).expect_status(0);
     assert_ok(&db, "event-bodies");
 }
@@ -222,22 +317,40 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     ))
     .await;
     let (role, url) = db.create_role().await;
-    db.execute(&run(&db, &["migrate", "grants", "--role", &role, "--read-only"]).expect_status(0).stdout)
-        .await;
+    db.execute(
+        &run(&db, &["migrate", "grants", "--role", &role, "--read-only"])
+            .expect_status(0)
+            .stdout,
+    )
+    .await;
     let as_role = |args: &[&str]| {
-        Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", &url).args(args.iter().copied()).run()
+        Whizbang::new(&db)
+            .env("WHIZBANG_DATABASE_URL", &url)
+            .args(args.iter().copied())
+            .run()
     };
     let granted = as_role(&["check"]).expect_status(2);
-    assert!(granted.stdout.contains("roles WARNING") && granted.stderr.is_empty(), "{granted:#?}");
+    assert!(
+        granted.stdout.contains("roles WARNING") && granted.stderr.is_empty(),
+        "{granted:#?}"
+    );
 
     db.execute(&format!(
         "REVOKE SELECT ON wh_role_assignments, wh_published_partition_assignment FROM {role};
          REVOKE EXECUTE ON FUNCTION wh_instance_may_claim FROM {role}"
     ))
     .await;
-    for args in [&["check"][..], &["overview"], &["metrics"], &["stream", "blocked"]] {
+    for args in [
+        &["check"][..],
+        &["overview"],
+        &["metrics"],
+        &["stream", "blocked"],
+    ] {
         let output = as_role(args).expect_status(0);
-        let warnings = output.stderr.lines().filter(|line| line.starts_with("warning:"));
+        let warnings = output
+            .stderr
+            .lines()
+            .filter(|line| line.starts_with("warning:"));
         screens.add_text(&args.join(" "), warnings.collect::<Vec<_>>().join("\n"));
         assert_eq!(output.stderr.matches("warning:").count(), 1, "{output:#?}");
     }

@@ -11,8 +11,16 @@ use crate::support::row::Row;
 const CONFIG: &str = "[redact]\nkeys = ['badge']\n";
 const ERROR: &str = "Shop.StoreException: Host=db;Password=correcthorse;Badge=mauve; Bearer abcDEFghiJKL, \
                      amqp://app:staple@bus, erika@example.com, DE89370400440532013000, 4111 1111 1111 1111";
-const SECRETS: [&str; 8] =
-    ["correcthorse", "mauve", "abcDEF", "staple", "erika@", "370400440532", "4111 1111", "4111111111111111"];
+const SECRETS: [&str; 8] = [
+    "correcthorse",
+    "mauve",
+    "abcDEF",
+    "staple",
+    "erika@",
+    "370400440532",
+    "4111 1111",
+    "4111111111111111",
+];
 
 #[tokio::test]
 async fn reports_carry_no_secrets_in_any_format() {
@@ -21,10 +29,32 @@ async fn reports_carry_no_secrets_in_any_format() {
         "h": [{"sc": {"v": {"Sc": {"t": "acme", "c": "erika@example.com"}}}}],
         "p": {"apiKey": "mauve", "pwd": "mauve", "cvv": "mauve", "note": ERROR, "erika@example.com": 4111111111111111_u64},
     });
-    let id = db.insert(DeadLetter::outbox().at("-1h").body(body).error(ERROR)).await.to_string();
-    let row = db.insert(Row::outbox().failed(ERROR).parked()).await.to_string();
-    let run = |args: &[&str]| Whizbang::new(&db).config(CONFIG).args(args).run().expect_status(0).stdout;
-    run(&["dlq", "hold", &id, "--reason", ERROR, "--ticket", "erika@example.com", "--yes"]);
+    let id = db
+        .insert(DeadLetter::outbox().at("-1h").body(body).error(ERROR))
+        .await
+        .to_string();
+    let row = db
+        .insert(Row::outbox().failed(ERROR).parked())
+        .await
+        .to_string();
+    let run = |args: &[&str]| {
+        Whizbang::new(&db)
+            .config(CONFIG)
+            .args(args)
+            .run()
+            .expect_status(0)
+            .stdout
+    };
+    run(&[
+        "dlq",
+        "hold",
+        &id,
+        "--reason",
+        ERROR,
+        "--ticket",
+        "erika@example.com",
+        "--yes",
+    ]);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("incident.html");
     let report = |more: &[&str]| run(&[&["report", "--within", "1m"], more].concat());
@@ -33,10 +63,17 @@ async fn reports_carry_no_secrets_in_any_format() {
     outputs.extend(["json", "ndjson", "csv"].map(|format| report(&["-o", format])));
     outputs.extend([&id, &row].map(|id| run(&["message", "report", id])));
     for output in &outputs {
-        assert!(output.contains("Shop.StoreException: Host=db;Password=[redacted]"), "{output}");
+        assert!(
+            output.contains("Shop.StoreException: Host=db;Password=[redacted]"),
+            "{output}"
+        );
     }
     for output in outputs.iter().chain([&summary]) {
-        assert_eq!(SECRETS.iter().find(|secret| output.contains(*secret)), None, "{output}");
+        assert_eq!(
+            SECRETS.iter().find(|secret| output.contains(*secret)),
+            None,
+            "{output}"
+        );
     }
 }
 
@@ -44,8 +81,7 @@ async fn reports_carry_no_secrets_in_any_format() {
 fn checking_a_runbook_redacts_configured_keys() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("look.toml");
-    let book =
-        "reason = 'x'\n[[step]]\nname = 'look'\nrun = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
+    let book = "reason = 'x'\n[[step]]\nname = 'look'\nrun = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
     std::fs::write(&file, book).unwrap();
     let check = |config| {
         Whizbang::without_database()
@@ -63,16 +99,27 @@ fn checking_a_runbook_redacts_configured_keys() {
 async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
     let db = TestDatabase::new(Era::EPlus).await;
     for (status, code) in [(503, 71), (503, 72), (503, 73), (402, 71)] {
-        db.insert(DeadLetter::outbox().reason(99).error(&format!("status {status} with code {code}"))).await;
+        db.insert(
+            DeadLetter::outbox()
+                .reason(99)
+                .error(&format!("status {status} with code {code}")),
+        )
+        .await;
     }
     let config = "[[classify]]\nname = 'code'\nverdict = 'probe'\nerror_contains = ['code 73']\n";
     let groups = |more: &[&str]| {
-        let program = Whizbang::new(&db).config(config).args(["dlq", "groups", "-o", "json"]);
+        let program = Whizbang::new(&db)
+            .config(config)
+            .args(["dlq", "groups", "-o", "json"]);
         program.args(more).run().expect_status(0).json()["data"].clone()
     };
     assert_eq!(groups(&[])[0]["count"], 4);
     for (verdict, count) in [("retry", 2), ("compensate", 1), ("probe", 1)] {
-        assert_eq!(groups(&["--verdict", verdict])[0]["count"], count, "{verdict}");
+        assert_eq!(
+            groups(&["--verdict", verdict])[0]["count"],
+            count,
+            "{verdict}"
+        );
     }
 }
 
@@ -80,10 +127,20 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
 async fn find_ignores_case_and_json_escapes() {
     let db = TestDatabase::new(Era::EPlus).await;
     let text = "Say \"Hi\" to C:\\Größe 山田";
-    db.insert(DeadLetter::outbox().body(json!({"p": {"note": text}}))).await;
+    db.insert(DeadLetter::outbox().body(json!({"p": {"note": text}})))
+        .await;
     db.insert(Row::outbox().failed(text)).await;
     for sought in ["SAY \"hi\" TO", "c:\\größe", "山田"] {
-        let found = Whizbang::new(&db).args(["find", sought, "--within", "1m", "-o", "json"]).run();
-        assert_eq!(found.expect_status(0).json()["data"].as_array().unwrap().len(), 2, "{sought}");
+        let found = Whizbang::new(&db)
+            .args(["find", sought, "--within", "1m", "-o", "json"])
+            .run();
+        assert_eq!(
+            found.expect_status(0).json()["data"]
+                .as_array()
+                .unwrap()
+                .len(),
+            2,
+            "{sought}"
+        );
     }
 }

@@ -39,19 +39,32 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
     .await;
     // The trial before each change inserts an outbox row too. That must not count.
     let letter = db.insert(DeadLetter::alone()).await.to_string();
-    assert_eq!(done(&db, &["dlq", "note", &letter, "seen"])["after"]["side_effects"], Value::Null);
+    assert_eq!(
+        done(&db, &["dlq", "note", &letter, "seen"])["after"]["side_effects"],
+        Value::Null
+    );
 
     let replayed = done(&db, &["replay", &letter]);
     assert_eq!(replayed["after"]["side_effects"], json!(["history"]));
-    assert!(replayed["warnings"].to_string().contains("history"), "{replayed}");
+    assert!(
+        replayed["warnings"].to_string().contains("history"),
+        "{replayed}"
+    );
     assert!(undo_warnings(&db).contains("history"));
 }
 
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    db.execute(&format!("ALTER DATABASE {} SET track_counts = off", db.name())).await;
+    db.execute(&format!(
+        "ALTER DATABASE {} SET track_counts = off",
+        db.name()
+    ))
+    .await;
     let row = db.insert(Row::outbox()).await.to_string();
-    assert_eq!(done(&db, &["park", &row])["after"]["side_effects"], "unknown");
+    assert_eq!(
+        done(&db, &["park", &row])["after"]["side_effects"],
+        "unknown"
+    );
     screens.add_text("warnings", undo_warnings(&db));
 }
 
@@ -64,7 +77,10 @@ async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
          VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()), ('{event}', 'Rename', gen_random_uuid(), true, now())"
     ))
     .await;
-    let item = Row::perspective_event().stream(stream).event(event).perspective("__collective__");
+    let item = Row::perspective_event()
+        .stream(stream)
+        .event(event)
+        .perspective("__collective__");
     (db.insert(item).await, event)
 }
 
@@ -86,7 +102,8 @@ async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     let (item, _) = half_applied(&db).await;
     promote(&db, item);
     done(&db, &["dlq", "give-up", &item.to_string()]);
-    db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '200 days'").await;
+    db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '200 days'")
+        .await;
     let before = db.checksum_wh_tables().await;
     let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
     assert_eq!(progress(&db).await.as_array().unwrap().len(), 1);

@@ -20,8 +20,20 @@ on_every_era!(always: a_sweep_leaves_the_dead_letters_as_the_service_s_own_does)
 const NEXT: &str = "2.0.0+next";
 
 fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
-    let fixed = ["dlq", "sweep", "--generation", NEXT, "--reason", "the fix is out", "-o", "json"];
-    Whizbang::new(db).args(fixed).args(args.iter().copied()).run()
+    let fixed = [
+        "dlq",
+        "sweep",
+        "--generation",
+        NEXT,
+        "--reason",
+        "the fix is out",
+        "-o",
+        "json",
+    ];
+    Whizbang::new(db)
+        .args(fixed)
+        .args(args.iter().copied())
+        .run()
 }
 
 /// All dead letters by id, without the values that only we write, and with times reduced to set or unset.
@@ -38,8 +50,17 @@ async fn letters(db: &TestDatabase) -> Value {
 async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
     for table in WorkTable::ALL {
-        for (status, disposition) in [(0, 0), (0, 1), (1, 0), (2, 0), (2, 2), (0, 2), (4, 0), (4, 3), (3, 0)]
-        {
+        for (status, disposition) in [
+            (0, 0),
+            (0, 1),
+            (1, 0),
+            (2, 0),
+            (2, 2),
+            (0, 2),
+            (4, 0),
+            (4, 3),
+            (3, 0),
+        ] {
             if status == 1 && db.era() >= Era::E {
                 continue; // What was put back would run twice: ours leaves it alone.
             }
@@ -63,16 +84,33 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
     }
     let before = letters(&db).await;
     assert_eq!(before, letters(&other).await);
-    let released: i32 = other.scalar(&format!("SELECT reset_dead_letters_for_generation('{NEXT}')")).await;
+    let released: i32 = other
+        .scalar(&format!(
+            "SELECT reset_dead_letters_for_generation('{NEXT}')"
+        ))
+        .await;
     let dry = sweep(&db, &["--dry-run"]).expect_status(0).json()["summary"].clone();
-    assert_eq!((&dry["matched"], &dry["ready"]), (&json!(released), &json!(released)));
+    assert_eq!(
+        (&dry["matched"], &dry["ready"]),
+        (&json!(released), &json!(released))
+    );
     assert_eq!(before, letters(&db).await);
     let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
-    assert!(output.stderr.contains("whizbang replay "), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("whizbang replay "),
+        "{}",
+        output.stderr
+    );
     assert_eq!(letters(&db).await, letters(&other).await);
-    assert_eq!(sweep(&db, &["--yes"]).expect_status(0).json()["summary"]["matched"], 0);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    assert_eq!(
+        sweep(&db, &["--yes"]).expect_status(0).json()["summary"]["matched"],
+        0
+    );
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn pending(db: &TestDatabase, id: Uuid) -> bool {
@@ -84,26 +122,50 @@ async fn pending(db: &TestDatabase, id: Uuid) -> bool {
 }
 
 async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
-    let ours = db.insert(DeadLetter::outbox().message_type("Ours.Placed").generation("old")).await;
-    db.insert(DeadLetter::outbox().message_type("Ours.Placed").generation("older")).await;
-    db.insert(DeadLetter::outbox().message_type("Other.Placed").generation("old")).await;
+    let ours = db
+        .insert(
+            DeadLetter::outbox()
+                .message_type("Ours.Placed")
+                .generation("old"),
+        )
+        .await;
+    db.insert(
+        DeadLetter::outbox()
+            .message_type("Ours.Placed")
+            .generation("older"),
+    )
+    .await;
+    db.insert(
+        DeadLetter::outbox()
+            .message_type("Other.Placed")
+            .generation("old"),
+    )
+    .await;
     let filter = ["--type", "Ours.*", "--died-under", "old", "--yes"];
-    assert_eq!(sweep(&db, &filter).expect_status(0).json()["summary"]["matched"], 1);
+    assert_eq!(
+        sweep(&db, &filter).expect_status(0).json()["summary"]["matched"],
+        1
+    );
     assert!(pending(&db, ours).await);
     sweep(&db, &["--generation", "", "--yes"]).expect_status(2);
 }
 
 async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     let row = WorkTable::Outbox.row();
-    let back = db.insert(DeadLetter::outbox().source(row.key()).status(1)).await;
+    let back = db
+        .insert(DeadLetter::outbox().source(row.key()).status(1))
+        .await;
     db.insert(row).await;
     // What an operator gave up stays, although the service's sweep makes it pending; it would not recover it then.
-    let given_up = db.insert(DeadLetter::outbox().column("operator_disposition", 3)).await;
+    let given_up = db
+        .insert(DeadLetter::outbox().column("operator_disposition", 3))
+        .await;
     let before = letters(&db).await;
     let output = sweep(&db, &["--yes", "--assume-own", "--break-at-most-once"]).expect_status(6);
     assert_eq!(output.json()["summary"]["skipped"], 2);
-    let codes: String =
-        db.scalar("SELECT string_agg(code, ' ' ORDER BY code) FROM whizbang_operator.items").await;
+    let codes: String = db
+        .scalar("SELECT string_agg(code, ' ' ORDER BY code) FROM whizbang_operator.items")
+        .await;
     assert_eq!(codes, "already-back given-up");
     assert_eq!(before, letters(&db).await, "{back} {given_up}");
 }
@@ -117,8 +179,20 @@ async fn a_planned_sweep_is_applied_later(db: TestDatabase) {
         "UPDATE wh_dead_letters SET operator_disposition = 2 WHERE dead_letter_id = '{held}'"
     ))
     .await;
-    let apply = ["operation", "apply", operation, "--yes", "--reason", "the fix is out", "-o", "json"];
+    let apply = [
+        "operation",
+        "apply",
+        operation,
+        "--yes",
+        "--reason",
+        "the fix is out",
+        "-o",
+        "json",
+    ];
     let summary = Whizbang::new(&db).args(apply).run().expect_status(3).json()["summary"].clone();
-    assert_eq!((&summary["done"], &summary["skipped"]), (&json!(1), &json!(1)));
+    assert_eq!(
+        (&summary["done"], &summary["skipped"]),
+        (&json!(1), &json!(1))
+    );
     assert!(pending(&db, id).await && !pending(&db, held).await);
 }

@@ -15,18 +15,30 @@ fn started() -> Demo {
 }
 
 fn run(demo: &Demo, line: &str) -> Output {
-    demo.run(&line.split(' ').chain(["--profile", "demo"]).collect::<Vec<_>>())
+    demo.run(
+        &line
+            .split(' ')
+            .chain(["--profile", "demo"])
+            .collect::<Vec<_>>(),
+    )
 }
 
 fn rows(demo: &Demo, line: &str) -> Vec<Value> {
-    run(demo, &format!("{line} -o json")).json()["data"].as_array().unwrap().clone()
+    run(demo, &format!("{line} -o json")).json()["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 /// Runs a suggested command as if the user had filled in the reason and confirmed it.
 fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
     let text = format!("{}{}", output.stdout, output.stderr);
-    let line = text.lines().find_map(|line| Some(&line[line.find(&format!("whizbang {start}"))?..]));
-    let line = line.unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}")).replace("'..'", "r");
+    let line = text
+        .lines()
+        .find_map(|line| Some(&line[line.find(&format!("whizbang {start}"))?..]));
+    let line = line
+        .unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}"))
+        .replace("'..'", "r");
     demo.run(&line.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>())
 }
 
@@ -34,20 +46,41 @@ fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
 fn each_count_equals_the_rows_of_its_command() {
     let demo = started();
     let overview = &rows(&demo, "overview")[0];
-    let lines = ["needs", "on_hold"].into_iter().flat_map(|list| overview[list].as_array().unwrap());
+    let lines = ["needs", "on_hold"]
+        .into_iter()
+        .flat_map(|list| overview[list].as_array().unwrap());
     let mut compared = 0;
     for line in lines {
-        let Ok(count) = line["text"].as_str().unwrap().split(' ').next().unwrap().parse::<u64>() else {
+        let Ok(count) = line["text"]
+            .as_str()
+            .unwrap()
+            .split(' ')
+            .next()
+            .unwrap()
+            .parse::<u64>()
+        else {
             continue;
         };
-        let command = line["command"].as_str().unwrap().split(' ').skip(1).chain(["-o", "json"]);
+        let command = line["command"]
+            .as_str()
+            .unwrap()
+            .split(' ')
+            .skip(1)
+            .chain(["-o", "json"]);
         let listed = demo.run(&command.collect::<Vec<_>>()).json();
-        let listed = listed["data"].as_array().unwrap().iter().map(|row| row["count"].as_u64().unwrap_or(1));
+        let listed = listed["data"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|row| row["count"].as_u64().unwrap_or(1));
         assert_eq!(listed.sum::<u64>(), count, "{line}");
         compared += 1;
     }
     assert_eq!(compared, 7);
-    assert_eq!(rows(&demo, "report")[0]["needs"][1]["text"], overview["needs"][1]["text"]);
+    assert_eq!(
+        rows(&demo, "report")[0]["needs"][1]["text"],
+        overview["needs"][1]["text"]
+    );
 }
 
 #[test]
@@ -55,17 +88,33 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
     let demo = started();
     follow(&demo, &run(&demo, "poison list"), "promote").expect_status(0);
     let groups = "dlq groups --status undecided";
-    assert!(run(&demo, groups).stderr.contains("whizbang replay --verdict retry --status undecided"));
-    run(&demo, "replay --verdict retry --status undecided --reason r --yes").expect_status(3);
+    assert!(
+        run(&demo, groups)
+            .stderr
+            .contains("whizbang replay --verdict retry --status undecided")
+    );
+    run(
+        &demo,
+        "replay --verdict retry --status undecided --reason r --yes",
+    )
+    .expect_status(3);
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
     follow(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
     follow(&demo, &run(&demo, groups), "dlq give-up").expect_status(0);
     run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
     let overview = &rows(&demo, "overview")[0];
     let checks = |list: &str| {
-        overview[list].as_array().unwrap().iter().map(|row| row["check"].clone()).collect::<Vec<_>>()
+        overview[list]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|row| row["check"].clone())
+            .collect::<Vec<_>>()
     };
-    assert!(!checks("needs").contains(&json!("poison")) && !checks("needs").contains(&json!("dead-letters")));
+    assert!(
+        !checks("needs").contains(&json!("poison"))
+            && !checks("needs").contains(&json!("dead-letters"))
+    );
     assert_eq!(checks("on_hold"), ["dead-letters"]);
 }
 
@@ -73,13 +122,27 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
 fn a_manual_repair_closes_the_findings_of_its_saga() {
     let demo = started();
     follow(&demo, &run(&demo, "saga stuck"), "reconcile");
-    let saga =
-        rows(&demo, "saga list --standing compensation-failed")[0]["saga_id"].as_str().unwrap().to_owned();
-    let open =
-        || rows(&demo, "finding list --state open").iter().filter(|row| row["saga_id"] == *saga).count();
+    let saga = rows(&demo, "saga list --standing compensation-failed")[0]["saga_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let open = || {
+        rows(&demo, "finding list --state open")
+            .iter()
+            .filter(|row| row["saga_id"] == *saga)
+            .count()
+    };
     assert!(open() > 0);
-    assert!(rows(&demo, &format!("finding show {saga}")).iter().all(|row| row["next"].is_string()));
-    run(&demo, &format!("saga compensate {saga} --again --reason r --yes")).expect_status(0);
+    assert!(
+        rows(&demo, &format!("finding show {saga}"))
+            .iter()
+            .all(|row| row["next"].is_string())
+    );
+    run(
+        &demo,
+        &format!("saga compensate {saga} --again --reason r --yes"),
+    )
+    .expect_status(0);
     assert_eq!(open(), 0);
 }
 
@@ -87,11 +150,22 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started();
     for (line, most) in [("overview", 23), ("replay --all --dry-run", 17)] {
-        let command =
-            demo.command(&line.split(' ').chain(["--profile", "demo", "--no-color"]).collect::<Vec<_>>());
-        let screen = command.spawn_on_terminal_of(24, 80).finish().expect_status(0).stdout;
+        let command = demo.command(
+            &line
+                .split(' ')
+                .chain(["--profile", "demo", "--no-color"])
+                .collect::<Vec<_>>(),
+        );
+        let screen = command
+            .spawn_on_terminal_of(24, 80)
+            .finish()
+            .expect_status(0)
+            .stdout;
         // A progress bar redraws its line.
-        let lines: Vec<&str> = screen.lines().filter(|line| !line.contains("checking items")).collect();
+        let lines: Vec<&str> = screen
+            .lines()
+            .filter(|line| !line.contains("checking items"))
+            .collect();
         assert!(lines.len() <= most, "{screen}");
     }
 }
@@ -99,7 +173,12 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
 #[tokio::test]
 async fn scheduled_runs_do_not_bury_what_people_did() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().expect_status(0);
+    let run = |line: &str| {
+        Whizbang::new(&db)
+            .args(line.split(' '))
+            .run()
+            .expect_status(0)
+    };
     let letter = db.insert(DeadLetter::outbox()).await;
     let folder = tempfile::tempdir().unwrap();
     let runbook = folder.path().join("cron.toml");
@@ -108,7 +187,9 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
         "reason = 'idle run'\n[[step]]\nname = 'look'\nrun = ['dlq', 'give-up', '--type', 'Nothing']\n",
     )
     .unwrap();
-    run(&format!("dlq hold {letter} --reason by-hand --yes --actor maria"));
+    run(&format!(
+        "dlq hold {letter} --reason by-hand --yes --actor maria"
+    ));
     run(&format!("runbook {} --yes", runbook.display()));
     assert!(!run("audit list").stdout.contains("idle run"));
     assert!(run("audit list --all").stdout.contains("idle run"));

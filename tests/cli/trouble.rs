@@ -37,7 +37,9 @@ fn at(url: &str) -> Whizbang {
 }
 
 fn park(program: Whizbang, id: Uuid) -> Whizbang {
-    program.args(["park", "--yes", "--reason", "incident"]).args([id.to_string()])
+    program
+        .args(["park", "--yes", "--reason", "incident"])
+        .args([id.to_string()])
 }
 
 /// Asserts the exit code, and that standard output is empty. Returns the error and its hints.
@@ -45,9 +47,16 @@ fn park(program: Whizbang, id: Uuid) -> Whizbang {
 fn trouble(output: Output, status: i32) -> String {
     let output = output.expect_status(status);
     assert_eq!(output.stdout, "");
-    let lines = output.stderr.lines().skip_while(|line| !line.starts_with("error:"));
+    let lines = output
+        .stderr
+        .lines()
+        .skip_while(|line| !line.starts_with("error:"));
     let error = lines.collect::<Vec<_>>().join("\n");
-    assert!(error.contains("hint:"), "no error with a hint in {}", output.stderr);
+    assert!(
+        error.contains("hint:"),
+        "no error with a hint in {}",
+        output.stderr
+    );
     error
 }
 
@@ -56,14 +65,21 @@ fn trouble(output: Output, status: i32) -> String {
 fn server_trouble(output: Output, status: i32, text: &str) -> String {
     let error = trouble(output, status);
     assert!(error.contains(text), "no '{text}' in {error}");
-    error.lines().filter(|line| line.contains("hint:")).collect::<Vec<_>>().join("\n")
+    error
+        .lines()
+        .filter(|line| line.contains("hint:"))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// Holds a lock in a transaction that never ends by itself.
 pub async fn hold(db: &TestDatabase, sql: &str) -> PgConnection {
     let mut holder = db.connect().await;
     holder.execute("BEGIN").await.unwrap();
-    holder.execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql))).await.unwrap();
+    holder
+        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql)))
+        .await
+        .unwrap();
     holder
 }
 
@@ -100,7 +116,9 @@ fn a_database_that_is_named_nowhere() {
 #[test]
 fn a_server_that_is_not_there() {
     let mut screens = Screens::new();
-    let output = at("postgresql://oncall@127.0.0.1:1/orders").args(["dlq", "list"]).run();
+    let output = at("postgresql://oncall@127.0.0.1:1/orders")
+        .args(["dlq", "list"])
+        .run();
     screens.add_text("error", trouble(output, 8));
 }
 
@@ -126,7 +144,9 @@ async fn an_unknown_database() {
 
 async fn a_wrong_schema(db: TestDatabase) {
     let mut screens = Screens::new();
-    let output = Whizbang::new(&db).args(["dlq", "list", "--schema", "elsewhere"]).run();
+    let output = Whizbang::new(&db)
+        .args(["dlq", "list", "--schema", "elsewhere"])
+        .run();
     screens.add_text("error", trouble(output, 7));
 }
 
@@ -141,8 +161,10 @@ async fn a_database_without_any_service() {
 async fn several_schemas_and_none_named(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
-    db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)")
-        .await;
+    db.execute(
+        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
+    )
+    .await;
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
     screens.add_text("read", trouble(output, 2));
     screens.add_text("change", trouble(park(Whizbang::new(&db), id).run(), 2));
@@ -164,9 +186,16 @@ async fn a_role_without_privileges(db: TestDatabase) {
     ))
     .await;
     at(&url).args(["dlq", "list"]).run().expect_status(0);
-    screens.add_text("change by a reader", server_trouble(park(at(&url), id).run(), 9, "permission denied"));
+    screens.add_text(
+        "change by a reader",
+        server_trouble(park(at(&url), id).run(), 9, "permission denied"),
+    );
     // The plan needs no privilege to change anything.
-    let preview = park(at(&url), id).args(["--dry-run", "-o", "json"]).run().expect_status(0).json();
+    let preview = park(at(&url), id)
+        .args(["--dry-run", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(preview["summary"]["pending"].as_u64(), Some(1), "{preview}");
     assert_eq!(before, db.checksum_wh_tables().await);
 }
@@ -175,11 +204,28 @@ async fn a_read_only_server(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
-    db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
-    Whizbang::new(&db).args(["dlq", "list"]).run().expect_status(0);
-    screens.add_text("hints", server_trouble(park(Whizbang::new(&db), id).run(), 9, "read-only transaction"));
-    let preview =
-        park(Whizbang::new(&db), id).args(["--dry-run", "-o", "json"]).run().expect_status(0).json();
+    db.execute(&format!(
+        "ALTER DATABASE {} SET default_transaction_read_only = on",
+        db.name()
+    ))
+    .await;
+    Whizbang::new(&db)
+        .args(["dlq", "list"])
+        .run()
+        .expect_status(0);
+    screens.add_text(
+        "hints",
+        server_trouble(
+            park(Whizbang::new(&db), id).run(),
+            9,
+            "read-only transaction",
+        ),
+    );
+    let preview = park(Whizbang::new(&db), id)
+        .args(["--dry-run", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
     assert_eq!(preview["summary"]["pending"].as_u64(), Some(1), "{preview}");
     assert_eq!(before, db.checksum_wh_tables().await);
 }
@@ -187,7 +233,9 @@ async fn a_read_only_server(db: TestDatabase) {
 async fn a_lock_on_a_table_held_too_long(db: TestDatabase) {
     let mut screens = Screens::new();
     let _holder = hold(&db, LOCK_TABLE).await;
-    let output = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "200ms"]).run();
+    let output = Whizbang::new(&db)
+        .args(["dlq", "list", "--lock-timeout", "200ms"])
+        .run();
     screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
 }
 
@@ -196,20 +244,35 @@ async fn a_row_that_a_worker_holds(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let _holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
-    let output = park(Whizbang::new(&db), id).args(["--lock-timeout", "200ms"]).run();
+    let output = park(Whizbang::new(&db), id)
+        .args(["--lock-timeout", "200ms"])
+        .run();
     screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
 async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
-    let _held =
-        hold(&db, &format!("SELECT FROM {SCHEMA}.wh_outbox WHERE message_id = '{id}' FOR UPDATE")).await;
-    assert_eq!(park(Whizbang::new(&db), id).args(["--lock-timeout", "200ms"]).run().status, 6);
+    let _held = hold(
+        &db,
+        &format!("SELECT FROM {SCHEMA}.wh_outbox WHERE message_id = '{id}' FOR UPDATE"),
+    )
+    .await;
+    assert_eq!(
+        park(Whizbang::new(&db), id)
+            .args(["--lock-timeout", "200ms"])
+            .run()
+            .status,
+        6
+    );
     let args = ["audit", "list", "--target", &id.to_string(), "-o", "json"];
     let list = Whizbang::new(&db).args(args).run().expect_status(0).json();
     let record = &list["data"][0];
-    assert_eq!((record["state"].as_str(), record["failed"].as_u64()), (Some("failed"), Some(1)), "{list}");
+    assert_eq!(
+        (record["state"].as_str(), record["failed"].as_u64()),
+        (Some("failed"), Some(1)),
+        "{list}"
+    );
 }
 
 async fn a_statement_that_takes_too_long(db: TestDatabase) {
@@ -224,7 +287,9 @@ async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestData
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
-    let output = park(Whizbang::new(&db), id).args(["--timeout", "500ms", "--lock-timeout", "20s"]).run();
+    let output = park(Whizbang::new(&db), id)
+        .args(["--timeout", "500ms", "--lock-timeout", "20s"])
+        .run();
     // How far the command gets depends on timing, so there is no snapshot.
     let error = trouble(output, 10);
     assert!(error.contains("--timeout"), "{error}");
@@ -246,7 +311,11 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     until_it_is_gone(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -268,7 +337,11 @@ async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started
     running.signal(Signal::SIGHUP);
     drop(holder);
     running.wait().expect_status(0);
-    assert_eq!(db.scalar::<String>("SELECT scheduled_for::text FROM wh_outbox").await, "infinity");
+    assert_eq!(
+        db.scalar::<String>("SELECT scheduled_for::text FROM wh_outbox")
+            .await,
+        "infinity"
+    );
 }
 
 async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDatabase) {
@@ -281,16 +354,28 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
         let program = park(at(proxy.url()), id);
         let output = program.run();
         let parked = db.checksum_wh_tables().await != untouched;
-        assert_eq!(db.scalar::<i64>(records).await == 1, parked, "cut after {round_trips}: {output:#?}");
+        assert_eq!(
+            db.scalar::<i64>(records).await == 1,
+            parked,
+            "cut after {round_trips}: {output:#?}"
+        );
         if output.status == 0 {
             assert!(parked && round_trips > 5, "{round_trips}");
             return;
         }
         assert_eq!(output.status, 8, "cut after {round_trips}: {output:#?}");
-        assert!(output.stderr.contains("error: ") && output.stderr.contains("  hint: "), "{}", output.stderr);
+        assert!(
+            output.stderr.contains("error: ") && output.stderr.contains("  hint: "),
+            "{}",
+            output.stderr
+        );
         if parked {
             // The answer to COMMIT was lost: it must not say that nothing was done.
-            assert!(output.stderr.contains("whizbang audit show"), "{}", output.stderr);
+            assert!(
+                output.stderr.contains("whizbang audit show"),
+                "{}",
+                output.stderr
+            );
             return;
         }
     }
@@ -303,24 +388,46 @@ async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: Tes
     proxy.lose_the_answer_to_commit();
     let output = park(at(proxy.url()), id).run().expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
-    assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
+    assert!(
+        output
+            .stderr
+            .contains(&format!("whizbang audit show {operation}")),
+        "{}",
+        output.stderr
+    );
     let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;
     assert_eq!(parked, "infinity");
 }
 
 async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase) {
     let pooler = Pooler::new(&db);
-    let ids = [db.insert(Row::outbox()).await, db.insert(Row::inbox()).await];
+    let ids = [
+        db.insert(Row::outbox()).await,
+        db.insert(Row::inbox()).await,
+    ];
     // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the session of the last.
-    let programs: Vec<_> = (0..4).map(|_| at(pooler.url()).args(["dlq", "list", "-o", "json"])).collect();
+    let programs: Vec<_> = (0..4)
+        .map(|_| at(pooler.url()).args(["dlq", "list", "-o", "json"]))
+        .collect();
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
     for id in ids {
-        let report = park(at(pooler.url()), id).args(["--accept-deletion", "-o", "json"]).run();
-        assert_eq!(report.expect_status(0).json()["summary"]["done"].as_u64(), Some(1));
+        let report = park(at(pooler.url()), id)
+            .args(["--accept-deletion", "-o", "json"])
+            .run();
+        assert_eq!(
+            report.expect_status(0).json()["summary"]["done"].as_u64(),
+            Some(1)
+        );
     }
     for process in running {
         process.wait().expect_status(0);
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit").await, 2);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
+            .await,
+        2
+    );
 }

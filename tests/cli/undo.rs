@@ -46,7 +46,12 @@ on_era_e!(
     a_projection_that_was_told_to_rewind_does_so_and_that_is_reported,
 );
 
-const SURROUNDINGS: [&str; 4] = ["--allow-out-of-order", "--allow-lossy", "--assume-own", "--again"];
+const SURROUNDINGS: [&str; 4] = [
+    "--allow-out-of-order",
+    "--allow-lossy",
+    "--assume-own",
+    "--again",
+];
 
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
     let fixed = ["--reason", "it was the wrong one", "--yes", "-o", "json"];
@@ -68,7 +73,10 @@ fn change(db: &TestDatabase, args: &[&str]) -> String {
 #[track_caller]
 fn change_with(db: &TestDatabase, args: &[&str], input: &str) -> String {
     let output = program(db, args).stdin(input).run().expect_status(0);
-    output.json()["summary"]["operation_id"].as_str().unwrap().to_owned()
+    output.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 fn undo(db: &TestDatabase, operation: &str, flags: &[&str]) -> Output {
@@ -95,16 +103,30 @@ async fn there_and_back(db: &TestDatabase, args: &[&str]) {
 async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
     let before = db.checksum_wh_tables().await;
     let changed = program(db, args).stdin(input).run().expect_status(0);
-    assert_ne!(db.checksum_wh_tables().await, before, "{args:?} changed nothing");
+    assert_ne!(
+        db.checksum_wh_tables().await,
+        before,
+        "{args:?} changed nothing"
+    );
     program(db, &changed.undo_command()).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
     // A second undo skips everything, even with the flags that the first one needed.
-    let operation = changed.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-    let flags = ["--keep-attempts", "--accept-deletion", "--break-at-most-once"];
+    let operation = changed.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let flags = [
+        "--keep-attempts",
+        "--accept-deletion",
+        "--break-at-most-once",
+    ];
     let again = undo(db, &operation, &flags).expect_status(6);
     assert_eq!(skipped(&again).0, "already-undone", "{args:?}");
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
-    Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestDatabase) {
@@ -123,9 +145,13 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
             let id = match step[0] {
                 "unpark" => db.insert(row().parked()).await,
                 "release" => db.insert(row().leased_by(gone, "-5m")).await,
-                _ => db.insert(row().scheduled_in("4m").leased_by(gone, "-5m")).await,
+                _ => {
+                    db.insert(row().scheduled_in("4m").leased_by(gone, "-5m"))
+                        .await
+                }
             };
-            let accept: &[&str] = if step[0] == "unpark" || step[0] == "retry" || step[0] == "park" {
+            let accept: &[&str] = if step[0] == "unpark" || step[0] == "retry" || step[0] == "park"
+            {
                 &["--accept-deletion"]
             } else {
                 &[]
@@ -136,7 +162,10 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
         }
     }
     if db.era() >= Era::D {
-        let stateless = db.insert(Row::inbox().at("-8d").without_state()).await.to_string();
+        let stateless = db
+            .insert(Row::inbox().at("-8d").without_state())
+            .await
+            .to_string();
         there_and_back(&db, &["retry", &stateless]).await;
     }
 }
@@ -146,7 +175,13 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     db.insert(Row::deduplication(message, 3)).await;
     for table in WorkTable::ALL {
         for row in [
-            table.row().attempts(12).failures(11).failed("no").scheduled_in("4m").at("-20h"),
+            table
+                .row()
+                .attempts(12)
+                .failures(11)
+                .failed("no")
+                .scheduled_in("4m")
+                .at("-20h"),
             table.row().parked(),
             table.row(),
         ] {
@@ -159,13 +194,21 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
         }
     }
     // JSON null differs from SQL NULL.
-    let id = db.insert(Row::outbox().column("stream_id", json!(null))).await.to_string();
-    db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'").await;
+    let id = db
+        .insert(Row::outbox().column("stream_id", json!(null)))
+        .await
+        .to_string();
+    db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'")
+        .await;
     there_and_back(&db, &["promote", "--generation", "1.0", &id]).await;
     // One change of many tables.
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
-        ids.push(db.insert(table.row().attempts(10).failures(10)).await.to_string());
+        ids.push(
+            db.insert(table.row().attempts(10).failures(10))
+                .await
+                .to_string(),
+        );
     }
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
     for which in [&ids[..], &["--attempts", "10"]] {
@@ -175,12 +218,17 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
 
 async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()) {
-        let row = table.dead_letter().at("-1h").column("operator_notes", "first\nsecond");
+        let row = table
+            .dead_letter()
+            .at("-1h")
+            .column("operator_notes", "first\nsecond");
         let (row, message) = (row.column("recovery_attempts", 2), Uuid::now_v7());
         let letter = db.insert(row.source(message)).await;
         if table == WorkTable::Perspective {
             let stream: Uuid = db
-                .scalar(&format!("SELECT stream_id FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"))
+                .scalar(&format!(
+                    "SELECT stream_id FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+                ))
                 .await;
             let event: Uuid = db
                 .scalar(&format!(
@@ -200,24 +248,68 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
     }
     // An older dead letter of the message is given up with it.
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::outbox().source(message).at("-2h").column("operator_notes", "look")).await;
-    let newest = db.insert(DeadLetter::outbox().source(message).at("-1h")).await.to_string();
-    there_and_back(&db, &[&["replay", "--supersede-older"], &SURROUNDINGS[..], &[&newest]].concat()).await;
+    db.insert(
+        DeadLetter::outbox()
+            .source(message)
+            .at("-2h")
+            .column("operator_notes", "look"),
+    )
+    .await;
+    let newest = db
+        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .await
+        .to_string();
+    there_and_back(
+        &db,
+        &[
+            &["replay", "--supersede-older"],
+            &SURROUNDINGS[..],
+            &[&newest],
+        ]
+        .concat(),
+    )
+    .await;
 }
 
 async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
     let pending = db.insert(DeadLetter::outbox()).await.to_string();
-    let held = db.insert(DeadLetter::outbox().status(2).column("operator_disposition", 2)).await.to_string();
-    let given_up =
-        db.insert(DeadLetter::inbox().status(4).column("operator_notes", "no use")).await.to_string();
+    let held = db
+        .insert(
+            DeadLetter::outbox()
+                .status(2)
+                .column("operator_disposition", 2),
+        )
+        .await
+        .to_string();
+    let given_up = db
+        .insert(
+            DeadLetter::inbox()
+                .status(4)
+                .column("operator_notes", "no use"),
+        )
+        .await
+        .to_string();
     let steps: [&[&str]; 8] = [
         &["dlq", "hold", &pending],
         &["dlq", "hold", "--until-deploy", &pending],
         &["dlq", "give-up", &pending],
         &["dlq", "note", &pending, "seen"],
         &["dlq", "unhold", "--assume-own", &held],
-        &["dlq", "retry-by-service", "--at", "+1h", "--assume-own", &pending],
-        &["dlq", "retry-by-service", "--override-disposition", "--assume-own", &given_up],
+        &[
+            "dlq",
+            "retry-by-service",
+            "--at",
+            "+1h",
+            "--assume-own",
+            &pending,
+        ],
+        &[
+            "dlq",
+            "retry-by-service",
+            "--override-disposition",
+            "--assume-own",
+            &given_up,
+        ],
         &["dlq", "hold", "--status", "pending"],
     ];
     for step in steps {
@@ -227,15 +319,34 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
 
 async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
-        let letter =
-            || table.dead_letter().at("-1h").column("retried_on_generations", json!(["0.9", "a,\"b"]));
-        db.insert(letter().column("next_recovery_at", time("3h"))).await;
+        let letter = || {
+            table
+                .dead_letter()
+                .at("-1h")
+                .column("retried_on_generations", json!(["0.9", "a,\"b"]))
+        };
+        db.insert(letter().column("next_recovery_at", time("3h")))
+            .await;
         // From era E on that is no longer swept: its message was requeued.
         let began = i32::from(db.era() < Era::E);
-        db.insert(letter().status(began).column("operator_notes", "look")).await;
+        db.insert(letter().status(began).column("operator_notes", "look"))
+            .await;
     }
     there_and_back(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
-    there_and_back(&db, &["dlq", "sweep", "--generation", "2.0", "--table", "inbox", "--chunk", "1"]).await;
+    there_and_back(
+        &db,
+        &[
+            "dlq",
+            "sweep",
+            "--generation",
+            "2.0",
+            "--table",
+            "inbox",
+            "--chunk",
+            "1",
+        ],
+    )
+    .await;
 }
 
 const BODY: &str = r#"{"sku": "right", "n": 1.10}"#;
@@ -243,7 +354,11 @@ const BODY: &str = r#"{"sku": "right", "n": 1.10}"#;
 async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in messages(&db) {
         for status in [0, 2] {
-            let row = table.dead_letter().at("-1h").status(status).column("operator_notes", "first\nsecond");
+            let row = table
+                .dead_letter()
+                .at("-1h")
+                .status(status)
+                .column("operator_notes", "first\nsecond");
             let letter = db.insert(row).await.to_string();
             let words = ["dlq", "edit", &letter, "--body", "-"];
             there_and_back_with(&db, &[&words[..], &SURROUNDINGS[..]].concat(), BODY).await;
@@ -251,15 +366,28 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
     }
     // An older dead letter of the message is given up with it.
     let message = Uuid::now_v7();
-    db.insert(DeadLetter::outbox().source(message).at("-2h").column("operator_notes", "look")).await;
-    let newest = db.insert(DeadLetter::outbox().source(message).at("-1h")).await.to_string();
+    db.insert(
+        DeadLetter::outbox()
+            .source(message)
+            .at("-2h")
+            .column("operator_notes", "look"),
+    )
+    .await;
+    let newest = db
+        .insert(DeadLetter::outbox().source(message).at("-1h"))
+        .await
+        .to_string();
     let words = ["dlq", "edit", &newest, "--body", "-", "--supersede-older"];
     there_and_back_with(&db, &[&words[..], &SURROUNDINGS[..]].concat(), BODY).await;
 }
 
 /// Exports all dead letters, and clears them away.
 async fn move_out(db: &TestDatabase) -> String {
-    let lines = Whizbang::new(db).args(["dlq", "export"]).run().expect_status(0).stdout;
+    let lines = Whizbang::new(db)
+        .args(["dlq", "export"])
+        .run()
+        .expect_status(0)
+        .stdout;
     db.execute("DELETE FROM wh_dead_letters").await;
     lines
 }
@@ -267,16 +395,41 @@ async fn move_out(db: &TestDatabase) -> String {
 async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.dead_letter().at("-1h")).await;
-        db.insert(table.dead_letter().at("-1h").status(4).column("operator_notes", "no use")).await;
-        db.insert(table.dead_letter().at("-1h").status(3).column("recovered_at", time("-1min"))).await;
+        db.insert(
+            table
+                .dead_letter()
+                .at("-1h")
+                .status(4)
+                .column("operator_notes", "no use"),
+        )
+        .await;
+        db.insert(
+            table
+                .dead_letter()
+                .at("-1h")
+                .status(3)
+                .column("recovered_at", time("-1min")),
+        )
+        .await;
     }
     let lines = move_out(&db).await;
     let other = db.insert(DeadLetter::outbox()).await;
     let import = ["dlq", "import", "-", "--max-items", "9"];
     there_and_back_with(&db, &import, &lines).await;
-    there_and_back_with(&db, &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(), &lines).await;
-    let left: Vec<Uuid> = db.scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters").await;
-    assert_eq!(left, [other], "what was there before is no part of the import");
+    there_and_back_with(
+        &db,
+        &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(),
+        &lines,
+    )
+    .await;
+    let left: Vec<Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
+        .await;
+    assert_eq!(
+        left,
+        [other],
+        "what was there before is no part of the import"
+    );
 }
 
 async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
@@ -297,12 +450,20 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
         assert_eq!(db.checksum_wh_tables().await, before, "{then}");
     }
     db.execute("DELETE FROM wh_dead_letters").await;
-    let letters = [db.insert(DeadLetter::outbox()).await, db.insert(DeadLetter::outbox()).await];
+    let letters = [
+        db.insert(DeadLetter::outbox()).await,
+        db.insert(DeadLetter::outbox()).await,
+    ];
     let lines = move_out(&db).await;
     let operation = change_with(&db, &["dlq", "import", "-"], &lines);
     change(&db, &["dlq", "note", &letters[0].to_string(), "seen"]);
-    assert_eq!(totals(&undo(&db, &operation, &[]).expect_status(3)), [2, 1, 1, 0, 0]);
-    let left: Vec<Uuid> = db.scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters").await;
+    assert_eq!(
+        totals(&undo(&db, &operation, &[]).expect_status(3)),
+        [2, 1, 1, 0, 0]
+    );
+    let left: Vec<Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
+        .await;
     assert_eq!(left, [letters[0]]);
 }
 
@@ -310,11 +471,15 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     for table in messages(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
         if table == WorkTable::Inbox {
-            db.execute("UPDATE wh_dead_letters SET metadata = 'null'").await;
+            db.execute("UPDATE wh_dead_letters SET metadata = 'null'")
+                .await;
         }
         let before = db.checksum_wh_tables().await;
         let operation = change(&db, &[&["replay"], &SURROUNDINGS[..], &[&letter]].concat());
-        db.execute(&format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'")).await;
+        db.execute(&format!(
+            "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+        ))
+        .await;
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
     }
@@ -332,7 +497,10 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
                 "UPDATE wh_outbox SET scheduled_for = 'infinity'::timestamptz, attempts = 4 WHERE message_id = '{row}'"
             ),
         ),
-        (&["retry", &row], format!("DELETE FROM wh_outbox WHERE message_id = '{row}'")),
+        (
+            &["retry", &row],
+            format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"),
+        ),
         (
             &["dlq", "hold", &letter],
             format!(
@@ -384,17 +552,30 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
 async fn what_would_run_twice_is_not_taken_back(db: TestDatabase) {
     // The message is in its table again: let go, the service would run it once more.
     let message = Uuid::now_v7();
-    let letter = db.insert(DeadLetter::outbox().source(message)).await.to_string();
+    let letter = db
+        .insert(DeadLetter::outbox().source(message))
+        .await
+        .to_string();
     let operation = change(&db, &["dlq", "hold", &letter]);
     db.insert(Row::outbox().id(message)).await;
-    assert_eq!(skipped(&undo(&db, &operation, &[]).expect_status(6)).0, "already-back");
+    assert_eq!(
+        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        "already-back"
+    );
     // It came back from another dead letter after this one was made, and ran.
     let message = db.insert(Row::outbox()).await;
     let operation = change(&db, &["promote", "--generation", "1", &message.to_string()]);
-    let other = db.insert(DeadLetter::outbox().source(message).at("-1h").status(3)).await;
-    db.execute(&format!("UPDATE wh_dead_letters SET recovered_at = now() WHERE dead_letter_id = '{other}'"))
+    let other = db
+        .insert(DeadLetter::outbox().source(message).at("-1h").status(3))
         .await;
-    assert_eq!(skipped(&undo(&db, &operation, &[]).expect_status(6)).0, "ran-since");
+    db.execute(&format!(
+        "UPDATE wh_dead_letters SET recovered_at = now() WHERE dead_letter_id = '{other}'"
+    ))
+    .await;
+    assert_eq!(
+        skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
+        "ran-since"
+    );
 }
 
 #[tokio::test]
@@ -407,8 +588,12 @@ async fn an_undo_needs_no_dead_letters() {
 // Earlier operations determine who parked a row and what ending a park, quarantine or hold restores.
 async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let row = db.insert(Row::outbox().stream(stream).scheduled_in("3h")).await;
-    let letter = db.insert(DeadLetter::outbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await;
+    let row = db
+        .insert(Row::outbox().stream(stream).scheduled_in("3h"))
+        .await;
+    let letter = db
+        .insert(DeadLetter::outbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
+        .await;
     let (row, letter, stream) = (row.to_string(), letter.to_string(), stream.to_string());
     let schedules = || {
         db.scalar::<i64>(
@@ -418,9 +603,15 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     };
     for (keep, free) in [
         (vec!["park", &row, "--actor", "ada"], vec!["unpark", &row]),
-        (vec!["stream", "quarantine", &stream, "--actor", "ada"], vec!["stream", "release", &stream]),
+        (
+            vec!["stream", "quarantine", &stream, "--actor", "ada"],
+            vec!["stream", "release", &stream],
+        ),
         (vec!["dlq", "hold", &letter], vec!["dlq", "unhold", &letter]),
-        (vec!["dlq", "give-up", &letter], vec!["dlq", "unhold", "--override-disposition", &letter]),
+        (
+            vec!["dlq", "give-up", &letter],
+            vec!["dlq", "unhold", "--override-disposition", &letter],
+        ),
     ] {
         change(&db, &keep);
         let freed = change(&db, &free);
@@ -428,8 +619,15 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
         undo(&db, &freed, &[]).expect_status(0);
         assert_eq!(schedules().await, 1, "{keep:?}");
         if keep.contains(&"ada") {
-            let blocked = Whizbang::new(&db).args(["stream", "blocked", &stream]).run().expect_status(0);
-            assert!(blocked.stdout.contains("ada "), "{keep:?}: {}", blocked.stdout);
+            let blocked = Whizbang::new(&db)
+                .args(["stream", "blocked", &stream])
+                .run()
+                .expect_status(0);
+            assert!(
+                blocked.stdout.contains("ada "),
+                "{keep:?}: {}",
+                blocked.stdout
+            );
         }
         change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
@@ -437,21 +635,35 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
 }
 
 async fn an_operation_is_undone_once(db: TestDatabase) {
-    let ids = [db.insert(Row::outbox()).await.to_string(), db.insert(Row::outbox()).await.to_string()];
+    let ids = [
+        db.insert(Row::outbox()).await.to_string(),
+        db.insert(Row::outbox()).await.to_string(),
+    ];
     let operation = change(&db, &["park", &ids[0], &ids[1]]);
-    db.execute(&format!("UPDATE wh_outbox SET attempts = 3 WHERE message_id = '{}'", ids[0])).await;
-    assert_eq!(totals(&undo(&db, &operation, &[]).expect_status(3)), [2, 1, 1, 0, 0]);
+    db.execute(&format!(
+        "UPDATE wh_outbox SET attempts = 3 WHERE message_id = '{}'",
+        ids[0]
+    ))
+    .await;
+    assert_eq!(
+        totals(&undo(&db, &operation, &[]).expect_status(3)),
+        [2, 1, 1, 0, 0]
+    );
     // The row is parked anew: that is another park, which this undo does not touch.
     change(&db, &["park", &ids[1]]);
     let again = undo(&db, &operation, &[]).expect_status(6);
     assert_eq!(totals(&again), [2, 0, 2, 0, 0]);
-    let parked: i64 = db.scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'").await;
+    let parked: i64 = db
+        .scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'")
+        .await;
     assert_eq!(parked, 2);
 }
 
 /// `count` parked rows over 20 streams, parked by one operation.
 async fn many_promoted(db: &TestDatabase, count: usize) -> String {
-    let one = db.insert(DeadLetter::outbox().message_type("Bulk.Placed")).await;
+    let one = db
+        .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
+        .await;
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object(
@@ -467,24 +679,61 @@ async fn many_promoted(db: &TestDatabase, count: usize) -> String {
 
 async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
     let operation = many_promoted(&db, 30).await;
-    let plan = ["operation", "undo", &operation, "--plan-only", "--reason", "r", "-o", "json"];
+    let plan = [
+        "operation",
+        "undo",
+        &operation,
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
     assert_eq!(planned.json()["summary"]["ready"], 30);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 30);
-    let undo = planned.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-    let applied = program(&db, &["operation", "apply", &undo, "--chunk", "7", "--actor", "bea"]).run();
+    let undo = planned.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
+    let applied = program(
+        &db,
+        &[
+            "operation",
+            "apply",
+            &undo,
+            "--chunk",
+            "7",
+            "--actor",
+            "bea",
+        ],
+    )
+    .run();
     assert_eq!(totals(&applied.expect_status(0)), [30, 30, 0, 0, 0]);
     let left: (i64, i64) = (
         db.scalar("SELECT count(*) FROM wh_outbox").await,
-        db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL").await,
+        db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL")
+            .await,
     );
     assert_eq!(left, (0, 0));
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
     let operation = many_promoted(&db, 300).await;
-    let plan = ["operation", "undo", &operation, "--plan-only", "--reason", "r", "-o", "json"];
+    let plan = [
+        "operation",
+        "undo",
+        &operation,
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
     let undo: Value = planned.json()["summary"]["operation_id"].clone();
     let undo = undo.as_str().unwrap();
@@ -497,16 +746,23 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
         killed += i32::from(Running::wait(running).status == -9);
         let (waiting, recovered): (i64, i64) = (
             db.scalar("SELECT count(*) FROM wh_outbox").await,
-            db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3)").await,
+            db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3)")
+                .await,
         );
         assert_eq!(waiting, recovered, "each message is in one place");
     }
     assert!(killed > 0, "nothing was killed");
     resume().run();
-    let shown = Whizbang::new(&db).args(["operation", "show", undo, "-o", "json"]).run().expect_status(0);
+    let shown = Whizbang::new(&db)
+        .args(["operation", "show", undo, "-o", "json"])
+        .run()
+        .expect_status(0);
     assert_eq!(totals(&shown), [300, 300, 0, 0, 0]);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
@@ -517,14 +773,26 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
         (spent(), &["park"]),
         (spent(), &["promote", "--generation", "1"]),
         (Row::outbox().occurrence_of(schedule, 1), &["park"]),
-        (Row::outbox().occurrence_of(schedule, 1), &["promote", "--generation", "1"]),
+        (
+            Row::outbox().occurrence_of(schedule, 1),
+            &["promote", "--generation", "1"],
+        ),
         (Row::inbox().parked(), &["unpark"]),
     ];
     for (row, verb) in steps {
         let id = db.insert(row).await.to_string();
         let before = db.checksum_wh_tables().await;
         let operation = change(&db, &[verb, &[&id]].concat());
-        let plan = ["operation", "undo", &operation, "--dry-run", "--reason", "r", "-o", "json"];
+        let plan = [
+            "operation",
+            "undo",
+            &operation,
+            "--dry-run",
+            "--reason",
+            "r",
+            "-o",
+            "json",
+        ];
         let plan = Whizbang::new(&db).args(plan).run().expect_status(0);
         screens.add(&plan);
         undo(&db, &operation, &[]).expect_status(0);
@@ -539,31 +807,53 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
 
 async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (one, other) =
-        (db.insert(Row::outbox()).await.to_string(), db.insert(Row::outbox()).await.to_string());
+    let (one, other) = (
+        db.insert(Row::outbox()).await.to_string(),
+        db.insert(Row::outbox()).await.to_string(),
+    );
     let untouched = db.checksum_wh_tables().await;
     change(&db, &["park", &one, "--actor", "ada"]);
     let before = db.checksum_wh_tables().await;
     let operation = change(&db, &["park", &other, "--actor", "ada"]);
     let after = db.checksum_wh_tables().await;
     // None of these changed anything that could be taken back.
-    program(&db, &["park", &other, "--actor", "ada"]).run().expect_status(6);
-    program(&db, &["retry", &other, "--actor", "ada", "--dry-run"]).run().expect_status(0);
-    let nothing = program(&db, &["undo", "--actor", "bea"]).run().expect_status(6);
+    program(&db, &["park", &other, "--actor", "ada"])
+        .run()
+        .expect_status(6);
+    program(&db, &["retry", &other, "--actor", "ada", "--dry-run"])
+        .run()
+        .expect_status(0);
+    let nothing = program(&db, &["undo", "--actor", "bea"])
+        .run()
+        .expect_status(6);
     screens.add_text("stderr", &nothing.stderr);
     assert_eq!(db.checksum_wh_tables().await, after);
-    let undone = program(&db, &["undo", "--actor", "ada"]).run().expect_status(0);
+    let undone = program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(0);
     let first_line = undone.stderr.lines().next().unwrap();
     assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
     screens.add_text("what is undone", first_line);
     assert_eq!(db.checksum_wh_tables().await, before);
     // Repeating the command does not approve undoing an older change.
-    let second = program(&db, &["undo", "--actor", "ada"]).run().expect_status(5);
-    let older = second.stderr.split("whizbang undo ").nth(1).unwrap().get(..36).unwrap();
+    let second = program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(5);
+    let older = second
+        .stderr
+        .split("whizbang undo ")
+        .nth(1)
+        .unwrap()
+        .get(..36)
+        .unwrap();
     assert_eq!(db.checksum_wh_tables().await, before);
-    program(&db, &["undo", older, "--actor", "ada"]).run().expect_status(0);
+    program(&db, &["undo", older, "--actor", "ada"])
+        .run()
+        .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, untouched);
-    program(&db, &["undo", "--actor", "ada"]).run().expect_status(6);
+    program(&db, &["undo", "--actor", "ada"])
+        .run()
+        .expect_status(6);
 }
 
 async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
@@ -571,13 +861,22 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     change(&db, &["park", &row]);
-    let purge = program(&db, &["dlq", "purge", "--older-than", "90d"]).run().expect_status(0);
-    let operation = purge.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let purge = program(&db, &["dlq", "purge", "--older-than", "90d"])
+        .run()
+        .expect_status(0);
+    let operation = purge.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     assert_eq!(purge.undo_command(), ["dlq", "restore", &operation]);
     let before = db.checksum_wh_tables().await;
     let refused = program(&db, &["undo"]).run().expect_status(6);
     screens.add_text("stderr", &refused.stderr);
-    assert!(refused.stderr.contains(&format!("dlq restore {operation}")), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains(&format!("dlq restore {operation}")),
+        "{}",
+        refused.stderr
+    );
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
@@ -586,23 +885,52 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await.to_string();
     let operation = change(&db, &["park", &id]);
     let undone = undo(&db, &operation, &[]).expect_status(0);
-    let undone = undone.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let undone = undone.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let refused = undo(&db, &undone, &[]).expect_status(6);
-    assert!(refused.stderr.contains(&format!("audit show {operation}")), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains(&format!("audit show {operation}")),
+        "{}",
+        refused.stderr
+    );
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = change(&db, &["dlq", "purge", "--older-than", "90d"]);
     let refused = undo(&db, &purge, &[]).expect_status(6);
-    assert!(refused.stderr.contains(&format!("dlq restore {purge}")), "{}", refused.stderr);
+    assert!(
+        refused.stderr.contains(&format!("dlq restore {purge}")),
+        "{}",
+        refused.stderr
+    );
     let restore = change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
     screens.add_text("stderr", &refused.stderr);
     db.insert(DeadLetter::outbox()).await;
-    let plan = ["dlq", "hold", "--all", "--plan-only", "--reason", "r", "-o", "json"];
+    let plan = [
+        "dlq",
+        "hold",
+        "--all",
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
-    let planned = planned.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    let planned = planned.json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let refused = undo(&db, &planned, &[]).expect_status(6);
-    assert!(refused.stderr.contains(&format!("operation cancel {planned}")), "{}", refused.stderr);
+    assert!(
+        refused
+            .stderr
+            .contains(&format!("operation cancel {planned}")),
+        "{}",
+        refused.stderr
+    );
 }
 
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
@@ -612,16 +940,31 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
         Whizbang::new(&db).args(plan).run().expect_status(0).stderr
     };
     let stream = Uuid::now_v7();
-    let event = || DeadLetter::outbox_of_e().stream(stream).at("-1h").reason(23);
-    let (replayed, edited) = (db.insert(event()).await.to_string(), db.insert(event()).await.to_string());
+    let event = || {
+        DeadLetter::outbox_of_e()
+            .stream(stream)
+            .at("-1h")
+            .reason(23)
+    };
+    let (replayed, edited) = (
+        db.insert(event()).await.to_string(),
+        db.insert(event()).await.to_string(),
+    );
     let stored = Uuid::now_v7();
-    db.insert(Row::stored_event(stream, 1).id(stored).at("-2h")).await;
-    let kept = db.insert(event().source(stored).reason(5)).await.to_string();
+    db.insert(Row::stored_event(stream, 1).id(stored).at("-2h"))
+        .await;
+    let kept = db
+        .insert(event().source(stored).reason(5))
+        .await
+        .to_string();
     let operation = change(&db, &[&["replay", &kept], &SURROUNDINGS[..]].concat());
     screens.add_text("an event that was there before", plan(&operation));
     undo(&db, &operation, &[]).expect_status(0);
     let events = "SELECT count(*) FROM wh_event_store";
-    for (words, count) in [(&["replay", &replayed][..], 2), (&["dlq", "edit", &edited, "--body", "-"], 3)] {
+    for (words, count) in [
+        (&["replay", &replayed][..], 2),
+        (&["dlq", "edit", &edited, "--body", "-"], 3),
+    ] {
         let operation = change_with(&db, &[words, &SURROUNDINGS[..]].concat(), BODY);
         screens.add_text(&words.join(" "), plan(&operation));
         undo(&db, &operation, &[]).expect_status(0);
@@ -633,12 +976,20 @@ async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: T
     let mut screens = Screens::per_era();
     for (version, later) in [(1, true), (3, false)] {
         let (stream, event, last) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
-        db.insert(Row::stored_event(stream, version).id(event)).await;
-        db.insert(Row::stored_event(stream, version + 1).id(last)).await;
+        db.insert(Row::stored_event(stream, version).id(event))
+            .await;
+        db.insert(Row::stored_event(stream, version + 1).id(last))
+            .await;
         db.insert(Row::cursor(stream, later.then_some(last))).await;
-        let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await.to_string();
+        let letter = db
+            .insert(DeadLetter::perspective().stream(stream).event(event))
+            .await
+            .to_string();
         let operation = change(&db, &[&["replay", &letter], &SURROUNDINGS[..]].concat());
         let undone = undo(&db, &operation, &[]).expect_status(0).json();
-        screens.add_text(&format!("the cursor is past the event: {later}"), &undone["summary"]["warnings"]);
+        screens.add_text(
+            &format!("the cursor is past the event: {later}"),
+            &undone["summary"]["warnings"],
+        );
     }
 }

@@ -28,14 +28,26 @@ fn run(db: &TestDatabase, line: &str) -> Output {
 /// The row of a check in the JSON of `check` or `doctor`.
 fn row(output: &Output, check: &str) -> Value {
     let report = output.json();
-    let found = report["data"].as_array().unwrap().iter().find(|row| row["check"] == check);
-    found.unwrap_or_else(|| panic!("no {check} in {report}")).clone()
+    let found = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|row| row["check"] == check);
+    found
+        .unwrap_or_else(|| panic!("no {check} in {report}"))
+        .clone()
 }
 
 /// The value of the first sample of a metric that has `label`.
 fn sample<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o str> {
-    let mut samples = output.stdout.lines().filter(|line| line.starts_with(&format!("{name}{{")));
-    samples.find(|line| line.contains(label))?.rsplit(' ').next()
+    let mut samples = output
+        .stdout
+        .lines()
+        .filter(|line| line.starts_with(&format!("{name}{{")));
+    samples
+        .find(|line| line.contains(label))?
+        .rsplit(' ')
+        .next()
 }
 
 #[tokio::test]
@@ -46,11 +58,20 @@ async fn hidden_rows_are_an_error() {
     let list = run(&db, "dlq list --fail-if-found").expect_status(9);
     assert!(list.stderr.contains("--partial-view"), "{list:?}");
     assert_eq!(
-        row(&run(&db, "check dead-letters -o json").expect_status(3), "dead-letters")["state"],
+        row(
+            &run(&db, "check dead-letters -o json").expect_status(3),
+            "dead-letters"
+        )["state"],
         "unknown"
     );
-    assert_eq!(row(&run(&db, "doctor -o json"), "row-security")["status"], "problem");
-    assert_eq!(sample(&run(&db, "metrics").expect_status(9), "whizbang_up", ""), Some("0"));
+    assert_eq!(
+        row(&run(&db, "doctor -o json"), "row-security")["status"],
+        "problem"
+    );
+    assert_eq!(
+        sample(&run(&db, "metrics").expect_status(9), "whizbang_up", ""),
+        Some("0")
+    );
 }
 
 #[tokio::test]
@@ -58,14 +79,21 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
     let shown = db.insert(DeadLetter::outbox()).await;
-    db.execute(&format!("{HIDE}; CREATE POLICY one ON wh_dead_letters USING (dead_letter_id = '{shown}')"))
-        .await;
+    db.execute(&format!(
+        "{HIDE}; CREATE POLICY one ON wh_dead_letters USING (dead_letter_id = '{shown}')"
+    ))
+    .await;
     let list = "dlq list -o json";
-    let profile = format!("[profile.tenant]\nurl = '{}'\npartial_view = true", db.operator_url());
+    let profile = format!(
+        "[profile.tenant]\nurl = '{}'\npartial_view = true",
+        db.operator_url()
+    );
     for declared in [
         whizbang(&db, list).args(["--partial-view"]),
         whizbang(&db, list).env("WHIZBANG_PARTIAL_VIEW", "1"),
-        whizbang(&db, list).config(&profile).args(["--profile", "tenant"]),
+        whizbang(&db, list)
+            .config(&profile)
+            .args(["--profile", "tenant"]),
     ] {
         let report = declared.run().expect_status(0).json();
         assert_eq!(report["data"].as_array().unwrap().len(), 1);
@@ -74,13 +102,20 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
     run(&db, "check dead-letters -w 5").expect_status(3);
     run(&db, "check dead-letters -w 5 --partial-view").expect_status(3);
     run(&db, "check dead-letters -c 0 --partial-view").expect_status(2);
-    assert_eq!(sample(&run(&db, "metrics --partial-view"), "whizbang_partial", ""), Some("1"));
+    assert_eq!(
+        sample(&run(&db, "metrics --partial-view"), "whizbang_partial", ""),
+        Some("1")
+    );
     assert_eq!(
         run(&db, "report --partial-view -o json").json()["data"][0]["left_out"][0]["part"],
         "dead-letters"
     );
     let before = db.checksum_wh_tables().await;
-    run(&db, &format!("dlq hold {shown} --reason wait --yes --partial-view")).expect_status(9);
+    run(
+        &db,
+        &format!("dlq hold {shown} --reason wait --yes --partial-view"),
+    )
+    .expect_status(9);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
@@ -92,7 +127,11 @@ async fn hidden_rows_close_no_findings() {
     db.execute(HIDE).await;
     run(&db, "invariant check no-dead-letters").expect_status(3);
     run(&db, "invariant check no-dead-letters --partial-view").expect_status(3);
-    assert_eq!(db.scalar::<String>("SELECT state FROM whizbang_operator.findings").await, "open");
+    assert_eq!(
+        db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
+            .await,
+        "open"
+    );
 }
 
 #[tokio::test]
@@ -109,12 +148,21 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
     assert_eq!(row(&doctor, "standby")["status"], "warning");
     assert_eq!(row(&doctor, "instances")["status"], "note");
     let metrics = run(&db, "metrics").expect_status(0);
-    assert_eq!(sample(&metrics, "whizbang_check_state", "\"standby\""), Some("3"));
+    assert_eq!(
+        sample(&metrics, "whizbang_check_state", "\"standby\""),
+        Some("3")
+    );
     assert_eq!(sample(&metrics, "whizbang_instances", ""), None);
-    assert_eq!(run(&db, "overview -o json").json()["data"][0]["needs"][0]["check"], json!("standby"));
+    assert_eq!(
+        run(&db, "overview -o json").json()["data"][0]["needs"][0]["check"],
+        json!("standby")
+    );
 
     db.execute("SELECT pg_wal_replay_pause()").await;
-    assert_eq!(row(&run(&db, "check standby -o json"), "standby")["measures"][1]["value"], 1);
+    assert_eq!(
+        row(&run(&db, "check standby -o json"), "standby")["measures"][1]["value"],
+        1
+    );
 }
 
 #[tokio::test]
@@ -124,15 +172,34 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     run(&db, "invariant check").expect_status(1);
     let before = run(&db, "metrics").expect_status(0);
     assert_eq!(sample(&before, "whizbang_up", ""), Some("1"));
-    assert_eq!(sample(&before, "whizbang_check_acknowledged", "\"invariants\""), Some("0"));
     assert_eq!(
-        sample(&before, "whizbang_operation_items_total", "action=\"park\",result=\"done\""),
+        sample(&before, "whizbang_check_acknowledged", "\"invariants\""),
         Some("0")
     );
-    run(&db, "check --ack invariants --until +1h --reason known --yes").expect_status(0);
-    db.execute("UPDATE whizbang_operator.invariant_checks SET checked_at = now()").await;
+    assert_eq!(
+        sample(
+            &before,
+            "whizbang_operation_items_total",
+            "action=\"park\",result=\"done\""
+        ),
+        Some("0")
+    );
+    run(
+        &db,
+        "check --ack invariants --until +1h --reason known --yes",
+    )
+    .expect_status(0);
+    db.execute("UPDATE whizbang_operator.invariant_checks SET checked_at = now()")
+        .await;
     run(&db, "check invariants").expect_status(0);
-    assert_eq!(sample(&run(&db, "metrics"), "whizbang_check_acknowledged", "\"invariants\""), Some("1"));
+    assert_eq!(
+        sample(
+            &run(&db, "metrics"),
+            "whizbang_check_acknowledged",
+            "\"invariants\""
+        ),
+        Some("1")
+    );
 }
 
 #[tokio::test]
@@ -141,19 +208,27 @@ async fn hidden_sagas_close_no_findings() {
     let config = repair::config("settle = \"1ms\"", &format!("sql = \"{}\"", repair::REFUND));
     let reconcile = || whizbang(&db, "reconcile checkout").config(&config);
     reconcile().run().expect_status(0);
-    db.execute("ALTER TABLE checkouts ENABLE ROW LEVEL SECURITY").await;
+    db.execute("ALTER TABLE checkouts ENABLE ROW LEVEL SECURITY")
+        .await;
     reconcile().run().expect_status(9);
     reconcile().args(["--partial-view"]).run().expect_status(0);
-    assert_eq!(db.scalar::<String>("SELECT state FROM whizbang_operator.findings").await, "open");
+    assert_eq!(
+        db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
+            .await,
+        "open"
+    );
 }
 
 #[tokio::test]
 async fn each_service_has_its_own_recovery_rules() {
     let db = TestDatabase::new(Era::EPlus).await;
     add_billing_service(&db).await;
-    for letter in
-        [DeadLetter::outbox(), DeadLetter::inbox(), DeadLetter::broker(), DeadLetter::outbox().status(1)]
-    {
+    for letter in [
+        DeadLetter::outbox(),
+        DeadLetter::inbox(),
+        DeadLetter::broker(),
+        DeadLetter::outbox().status(1),
+    ] {
         db.insert(letter).await;
     }
     // Without this column, billing runs a version of the library whose recovery doesn't follow the message.
@@ -163,15 +238,24 @@ async fn each_service_has_its_own_recovery_rules() {
     ))
     .await;
     let due = |scope: &str| {
-        run(&db, &format!("dlq due {scope} -o json --columns service,dead_letter_id,what,attempt,outlook"))
-            .expect_status(0)
-            .json()["data"]
+        run(
+            &db,
+            &format!(
+                "dlq due {scope} -o json --columns service,dead_letter_id,what,attempt,outlook"
+            ),
+        )
+        .expect_status(0)
+        .json()["data"]
             .clone()
     };
     let together = due("--all-schemas");
     for service in [BILLING, SCHEMA] {
-        let own: Vec<&Value> =
-            together.as_array().unwrap().iter().filter(|row| row["service"] == service).collect();
+        let own: Vec<&Value> = together
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|row| row["service"] == service)
+            .collect();
         assert!(!own.is_empty());
         assert_eq!(json!(own), due(&format!("--schema {service}")));
     }

@@ -21,21 +21,30 @@ const GIVEN_BACK: [&str; 2] = ["\u{1b}[?1049l", "\u{1b}[?25h"];
 
 #[track_caller]
 fn given_back(output: &Output) {
-    assert!(output.stdout.contains("\u{1b}[?1049h"), "it was a screen: {output:?}");
+    assert!(
+        output.stdout.contains("\u{1b}[?1049h"),
+        "it was a screen: {output:?}"
+    );
     for sequence in GIVEN_BACK {
-        assert!(output.stdout.contains(sequence), "{sequence:?} is missing: {output:?}");
+        assert!(
+            output.stdout.contains(sequence),
+            "{sequence:?} is missing: {output:?}"
+        );
     }
 }
 
 fn live(db: &TestDatabase) -> Terminal {
-    Whizbang::new(db).args(["watch", "--every", "1s"]).spawn_on_terminal()
+    Whizbang::new(db)
+        .args(["watch", "--every", "1s"])
+        .spawn_on_terminal()
 }
 
 /// A blocked stream with its follower, and a dead letter.
 async fn blocked(db: &TestDatabase) -> Uuid {
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
-    db.insert(Row::outbox().stream(stream).at("-2h").parked()).await;
+    db.insert(Row::outbox().stream(stream).at("-2h").parked())
+        .await;
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     db.insert(DeadLetter::outbox().reason(5)).await;
     stream
@@ -43,27 +52,56 @@ async fn blocked(db: &TestDatabase) -> Uuid {
 
 async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = blocked(&db).await;
-    let watch = Whizbang::new(&db).args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"]).spawn();
+    let watch = Whizbang::new(&db)
+        .args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"])
+        .spawn();
     tokio::time::sleep(std::time::Duration::from_secs(2)).await;
     for _ in 0..3 {
         db.insert(Row::outbox()).await;
     }
     db.hang_up();
     let output = watch.wait().expect_status(0);
-    let samples: Vec<Value> = output.stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let [first, second] = samples.as_slice() else { panic!("{output:?}") };
-    assert_eq!((&first["since"], &second["since"]), (&Value::Null, &first["at"]));
+    let samples: Vec<Value> = output
+        .stdout
+        .lines()
+        .map(|line| serde_json::from_str(line).unwrap())
+        .collect();
+    let [first, second] = samples.as_slice() else {
+        panic!("{output:?}")
+    };
+    assert_eq!(
+        (&first["since"], &second["since"]),
+        (&Value::Null, &first["at"])
+    );
     let outbox = |sample: &Value, field: &str| sample["tables"][0][field].clone();
-    assert_eq!((outbox(first, "waiting"), outbox(first, "parked")), (json!(1), json!(1)));
-    assert_eq!((outbox(second, "waiting"), outbox(first, "stored")), (json!(4), Value::Null));
+    assert_eq!(
+        (outbox(first, "waiting"), outbox(first, "parked")),
+        (json!(1), json!(1))
+    );
+    assert_eq!(
+        (outbox(second, "waiting"), outbox(first, "stored")),
+        (json!(4), Value::Null)
+    );
     // Server statistics lag, so they may include rows from before the first sample.
     assert!(outbox(second, "stored").as_i64().unwrap() >= 3, "{second}");
     assert_eq!(outbox(second, "taken"), json!(0));
-    assert_eq!(first["reasons"], json!([{"failure_reason": "max-attempts-exceeded", "count": 1}]));
-    assert_eq!((&first["blocked_streams"], &first["stalled_streams"]), (&json!(1), &json!(1)));
+    assert_eq!(
+        first["reasons"],
+        json!([{"failure_reason": "max-attempts-exceeded", "count": 1}])
+    );
+    assert_eq!(
+        (&first["blocked_streams"], &first["stalled_streams"]),
+        (&json!(1), &json!(1))
+    );
     let worst = &first["worst_streams"][0];
-    assert_eq!((&worst["stream_id"], &worst["stalled"]), (&json!(stream), &json!(true)));
-    assert_eq!((&first["instances_live"], &first["operations"]), (&json!(1), &json!([])));
+    assert_eq!(
+        (&worst["stream_id"], &worst["stalled"]),
+        (&json!(stream), &json!(true))
+    );
+    assert_eq!(
+        (&first["instances_live"], &first["operations"]),
+        (&json!(1), &json!([]))
+    );
 }
 
 #[tokio::test]
@@ -73,12 +111,26 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
     assert_eq!(refused.stdout, "");
     screens.add(&refused);
-    for args in [&["-o", "json"][..], &["-o", "ndjson", "--every", "1ms"], &["--all-schemas", "-o", "ndjson"]]
-    {
-        Whizbang::new(&db).args(["watch"]).args(args.iter().copied()).run().expect_status(2);
+    for args in [
+        &["-o", "json"][..],
+        &["-o", "ndjson", "--every", "1ms"],
+        &["--all-schemas", "-o", "ndjson"],
+    ] {
+        Whizbang::new(&db)
+            .args(["watch"])
+            .args(args.iter().copied())
+            .run()
+            .expect_status(2);
     }
-    let dumb = Whizbang::new(&db).args(["watch", "--samples", "1", "-o", "csv"]).run().expect_status(0);
-    assert!(dumb.stdout.starts_with("service,at,since,"), "{}", dumb.stdout);
+    let dumb = Whizbang::new(&db)
+        .args(["watch", "--samples", "1", "-o", "csv"])
+        .run()
+        .expect_status(0);
+    assert!(
+        dumb.stdout.starts_with("service,at,since,"),
+        "{}",
+        dumb.stdout
+    );
 }
 
 /// Presses a key that starts a change, gives the default reason, answers the question and returns to the list.
@@ -95,20 +147,36 @@ pub fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
 
 /// Moves the selection down from the top until its line contains `text`.
 fn select(terminal: &mut Terminal, text: &str) {
-    let selected = |screen: &str| screen.lines().find(|line| line.starts_with('>')).map(str::to_owned);
+    let selected = |screen: &str| {
+        screen
+            .lines()
+            .find(|line| line.starts_with('>'))
+            .map(str::to_owned)
+    };
     terminal.send(&format!("/\u{15}{text}\r"));
-    terminal.wait_for(text, |screen| screen.contains("Esc clear") && screen.matches(text).count() > 0);
+    terminal.wait_for(text, |screen| {
+        screen.contains("Esc clear") && screen.matches(text).count() > 0
+    });
     terminal.send("g");
     terminal.wait_for("a selection", |screen| selected(screen).is_some());
-    if !selected(&terminal.wait_for("", |_| true)).unwrap().contains(text) {
+    if !selected(&terminal.wait_for("", |_| true))
+        .unwrap()
+        .contains(text)
+    {
         terminal.send("j");
     }
-    terminal.wait_for(text, |screen| selected(screen).is_some_and(|line| line.contains(text)));
+    terminal.wait_for(text, |screen| {
+        selected(screen).is_some_and(|line| line.contains(text))
+    });
 }
 
 fn with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
-    let watch = Whizbang::new(db).args(["watch", "--every", "1s"]).args(more.iter().copied());
-    watch.env("WHIZBANG_REASON", "INC-1").spawn_on_terminal_of(24, 80)
+    let watch = Whizbang::new(db)
+        .args(["watch", "--every", "1s"])
+        .args(more.iter().copied());
+    watch
+        .env("WHIZBANG_REASON", "INC-1")
+        .spawn_on_terminal_of(24, 80)
 }
 
 #[tokio::test]
@@ -128,7 +196,11 @@ async fn browsing_changes_and_records_nothing() {
     let output = terminal.finish().expect_status(0);
     given_back(&output);
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -154,7 +226,8 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     terminal.expect_screen("promote: 1 promoted");
     terminal.expect_screen("no longer listed");
     assert_eq!(db.scalar::<i64>(parked).await, 0);
-    let recorded = "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
+    let recorded =
+        "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
     assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
     decide(&mut terminal, "u", "y");
     terminal.expect_screen("undo: 1 undone");
@@ -162,15 +235,19 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     terminal.send("q");
     let output = terminal.finish().expect_status(0);
     let (_, log) = output.stdout.rsplit_once(GIVEN_BACK[0]).unwrap();
-    assert!(log.contains("promote: 1 promoted") && log.contains("whizbang audit show"), "{log}");
+    assert!(
+        log.contains("promote: 1 promoted") && log.contains("whizbang audit show"),
+        "{log}"
+    );
 }
 
 #[test]
 fn the_demo_can_be_cleared_in_a_dozen_decisions() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let watch =
-        demo.command(&["--profile", "demo", "watch", "--every", "1s"]).env("WHIZBANG_REASON", "INC-1");
+    let watch = demo
+        .command(&["--profile", "demo", "watch", "--every", "1s"])
+        .env("WHIZBANG_REASON", "INC-1");
     let mut terminal = watch.spawn_on_terminal_of(60, 120);
     let decisions = [
         ("PayOutSellers: at most once", "d", "promote: 1 promoted"),
@@ -182,12 +259,22 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
         ("2 sagas are stuck", "a", "acknowledge stuck-sagas: 1 done"),
-        ("invariant findings are open", "a", "acknowledge invariants: 1 done"),
-        ("1 library saga is stuck", "a", "acknowledge library-sagas: 1 done"),
+        (
+            "invariant findings are open",
+            "a",
+            "acknowledge invariants: 1 done",
+        ),
+        (
+            "1 library saga is stuck",
+            "a",
+            "acknowledge library-sagas: 1 done",
+        ),
         ("messages have waited", "a", "acknowledge oldest: 1 done"),
     ];
     for (row, key, result) in decisions {
-        terminal.wait_for(row, |screen| screen.contains(row) && !screen.contains("loading"));
+        terminal.wait_for(row, |screen| {
+            screen.contains(row) && !screen.contains("loading")
+        });
         select(&mut terminal, row);
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);
@@ -200,7 +287,13 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
     }
     terminal.expect_screen("Nothing needs attention");
     terminal.send("q");
-    assert!(terminal.finish().expect_status(0).stdout.contains("On hold: 44 dead letters"));
+    assert!(
+        terminal
+            .finish()
+            .expect_status(0)
+            .stdout
+            .contains("On hold: 44 dead letters")
+    );
 }
 
 #[tokio::test]
@@ -228,7 +321,10 @@ async fn the_terminal_is_restored_on_every_exit() {
     let output = terminal.finish().expect_status(130);
     given_back(&output);
     let told = output.stdout.find("interrupted").unwrap();
-    assert!(output.stdout.find(GIVEN_BACK[0]).unwrap() < told, "the message stays on the terminal");
+    assert!(
+        output.stdout.find(GIVEN_BACK[0]).unwrap() < told,
+        "the message stays on the terminal"
+    );
 }
 
 #[tokio::test]
@@ -240,7 +336,9 @@ async fn a_small_terminal_shows_the_selection() {
     terminal.send("j");
     terminal.resize(8, 60);
     terminal.wait_for("the selected row", |screen| {
-        screen.lines().any(|line| line.starts_with('>') && line.contains(": parked"))
+        screen
+            .lines()
+            .any(|line| line.starts_with('>') && line.contains(": parked"))
             && screen.contains("q quit")
     });
     terminal.send("q");
@@ -254,7 +352,10 @@ async fn keys_work_while_the_database_is_slow() {
     let mut terminal = with_reason(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
     terminal.expect_screen(": parked");
     let mut other = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK TABLE wh_outbox").execute(&mut other).await.unwrap();
+    sqlx::raw_sql("BEGIN; LOCK TABLE wh_outbox")
+        .execute(&mut other)
+        .await
+        .unwrap();
     let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')";
     db.until(&format!("SELECT {waiting}")).await;
     terminal.send("?");

@@ -17,9 +17,22 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     let now = Utc::now();
     let (offset, day) = (i64::from(now.hour()) - 12, now.ordinal0());
     let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
-    for (time, status) in [("today 02:30", 2), ("02:30", 2), ("today 03:30", 0), ("yesterday 02:30", 0)] {
-        for command in [&["dlq", "hold", "--dry-run", "--newer-than"][..], &["audit", "list", "--since"]] {
-            Whizbang::new(&db).env("TZ", &zone).args(command).args([time]).run().expect_status(status);
+    for (time, status) in [
+        ("today 02:30", 2),
+        ("02:30", 2),
+        ("today 03:30", 0),
+        ("yesterday 02:30", 0),
+    ] {
+        for command in [
+            &["dlq", "hold", "--dry-run", "--newer-than"][..],
+            &["audit", "list", "--since"],
+        ] {
+            Whizbang::new(&db)
+                .env("TZ", &zone)
+                .args(command)
+                .args([time])
+                .run()
+                .expect_status(status);
         }
     }
 }
@@ -47,8 +60,15 @@ async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
         saga = "order"
     "#;
     let args = ["reconcile", "order", "--limit", "2", "-o", "json"];
-    let output = Whizbang::new(&db).config(config).args(args).run().expect_status(0);
-    let kept: Vec<_> = rows(&output).iter().map(|row| row["saga_id"].clone()).collect();
+    let output = Whizbang::new(&db)
+        .config(config)
+        .args(args)
+        .run()
+        .expect_status(0);
+    let kept: Vec<_> = rows(&output)
+        .iter()
+        .map(|row| row["saga_id"].clone())
+        .collect();
     assert_eq!(kept, ["paid", "odd"]);
 }
 
@@ -57,12 +77,22 @@ async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox().error("other")).await;
     for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {
-        let id = db.insert(DeadLetter::outbox().error(&format!("failed: {value}"))).await;
-        let groups = Whizbang::new(&db).args(["dlq", "list", &format!("--error-contains={value}")]).run();
-        let suggested = groups.stderr.lines().find_map(|line| line.split_once("whizbang dlq groups "));
+        let id = db
+            .insert(DeadLetter::outbox().error(&format!("failed: {value}")))
+            .await;
+        let groups = Whizbang::new(&db)
+            .args(["dlq", "list", &format!("--error-contains={value}")])
+            .run();
+        let suggested = groups
+            .stderr
+            .lines()
+            .find_map(|line| line.split_once("whizbang dlq groups "));
         let (_, flags) = suggested.unwrap_or_else(|| panic!("{groups:?}"));
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
-        let pasted = Whizbang::new(&db).through(["bash", "-c", &script]).run().expect_status(0);
+        let pasted = Whizbang::new(&db)
+            .through(["bash", "-c", &script])
+            .run()
+            .expect_status(0);
         assert_eq!(pasted.stdout.trim(), id.to_string(), "{flags}");
     }
 }
@@ -75,8 +105,20 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
 
     for command in [&["replay"][..], &["dlq", "give-up"], &["park"]] {
         for flag in ["--error-contains", "--error-matches"] {
-            let filter = ["--failure-reason", "5", flag, "", "--reason", "cron", "--yes"];
-            Whizbang::new(&db).args(command).args(filter).run().expect_status(2);
+            let filter = [
+                "--failure-reason",
+                "5",
+                flag,
+                "",
+                "--reason",
+                "cron",
+                "--yes",
+            ];
+            Whizbang::new(&db)
+                .args(command)
+                .args(filter)
+                .run()
+                .expect_status(2);
         }
     }
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -85,17 +127,32 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
 #[tokio::test]
 async fn a_type_pattern_matches_the_last_part_of_a_name() {
     let db = TestDatabase::new(Era::C).await;
-    for name in ["Shop.Access.AccessGranted, Shop.Contracts", "Shop.Access+RoleGranted, Shop.Contracts"] {
+    for name in [
+        "Shop.Access.AccessGranted, Shop.Contracts",
+        "Shop.Access+RoleGranted, Shop.Contracts",
+    ] {
         db.insert(DeadLetter::outbox().message_type(name)).await;
-        db.insert(Row::outbox().message_type(name).failed("boom").attempts(10)).await;
+        db.insert(Row::outbox().message_type(name).failed("boom").attempts(10))
+            .await;
     }
 
-    let patterns =
-        [("*Granted", 2), ("Access*", 1), ("R?leGranted", 1), ("Shop.*Granted", 2), ("Contracts*", 0)];
+    let patterns = [
+        ("*Granted", 2),
+        ("Access*", 1),
+        ("R?leGranted", 1),
+        ("Shop.*Granted", 2),
+        ("Contracts*", 0),
+    ];
     for (pattern, count) in patterns {
         for list in ["dlq", "poison"] {
-            let listed = Whizbang::new(&db).args([list, "list", "--type", pattern, "-o", "ids"]).run();
-            assert_eq!(listed.expect_status(0).stdout.lines().count(), count, "{list} {pattern}");
+            let listed = Whizbang::new(&db)
+                .args([list, "list", "--type", pattern, "-o", "ids"])
+                .run();
+            assert_eq!(
+                listed.expect_status(0).stdout.lines().count(),
+                count,
+                "{list} {pattern}"
+            );
         }
     }
 }

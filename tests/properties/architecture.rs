@@ -17,28 +17,62 @@ const MAY_KNOW: [(&str, &[&str]); 21] = [
     ("store", &["domain", "settings"]),
     ("globals", &["domain", "settings", "view"]),
     ("flags", &["domain", "input", "settings", "ui"]),
-    ("context", &["domain", "globals", "settings", "store", "ui", "view"]),
-    ("changes", &["context", "domain", "flags", "input", "settings", "store", "ui", "view"]),
-    ("sagas", &["changes", "context", "domain", "flags", "settings", "store"]),
-    ("checks", &["context", "domain", "settings", "store", "view"]),
-    ("launch", &["context", "domain", "globals", "input", "settings", "store", "ui"]),
-    ("fleet", &["context", "domain", "input", "launch", "settings", "ui", "view"]),
-    ("notify", &["context", "domain", "input", "launch", "settings", "store", "ui"]),
+    (
+        "context",
+        &["domain", "globals", "settings", "store", "ui", "view"],
+    ),
+    (
+        "changes",
+        &[
+            "context", "domain", "flags", "input", "settings", "store", "ui", "view",
+        ],
+    ),
+    (
+        "sagas",
+        &["changes", "context", "domain", "flags", "settings", "store"],
+    ),
+    (
+        "checks",
+        &["context", "domain", "settings", "store", "view"],
+    ),
+    (
+        "launch",
+        &[
+            "context", "domain", "globals", "input", "settings", "store", "ui",
+        ],
+    ),
+    (
+        "fleet",
+        &[
+            "context", "domain", "input", "launch", "settings", "ui", "view",
+        ],
+    ),
+    (
+        "notify",
+        &[
+            "context", "domain", "input", "launch", "settings", "store", "ui",
+        ],
+    ),
     ("demo", &["domain", "settings", "store"]),
     (
         "commands",
         &[
-            "changes", "checks", "sagas", "context", "demo", "domain", "flags", "fleet", "globals", "input",
-            "settings", "store", "ui", "view",
+            "changes", "checks", "sagas", "context", "demo", "domain", "flags", "fleet", "globals",
+            "input", "settings", "store", "ui", "view",
         ],
     ),
     ("help", &["domain", "ui", "view"]),
-    ("cli", &["commands", "context", "domain", "globals", "help", "settings", "ui"]),
+    (
+        "cli",
+        &[
+            "commands", "context", "domain", "globals", "help", "settings", "ui",
+        ],
+    ),
     (
         "run",
         &[
-            "changes", "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch",
-            "notify", "settings", "store", "ui", "view",
+            "changes", "cli", "commands", "context", "domain", "fleet", "globals", "help",
+            "launch", "notify", "settings", "store", "ui", "view",
         ],
     ),
 ];
@@ -92,10 +126,19 @@ fn sources() -> Vec<Source> {
         .into_iter()
         .map(|path| {
             let file = path.strip_prefix(root()).unwrap().to_str().unwrap();
-            let name = file.trim_end_matches("/mod.rs").trim_end_matches(".rs").to_owned();
+            let name = file
+                .trim_end_matches("/mod.rs")
+                .trim_end_matches(".rs")
+                .to_owned();
             let text = fs::read_to_string(&path).unwrap();
-            let code: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
-            Source { name, code: code.join("\n") }
+            let code: Vec<&str> = text
+                .lines()
+                .filter(|line| !line.trim_start().starts_with("//"))
+                .collect();
+            Source {
+                name,
+                code: code.join("\n"),
+            }
         })
         .collect();
     assert!(sources.len() > 50);
@@ -106,7 +149,9 @@ fn named_modules(code: &str) -> BTreeSet<&str> {
     code.match_indices("crate::")
         .map(|(at, found)| {
             let rest = &code[at + found.len()..];
-            &rest[..rest.find(|c: char| !c.is_ascii_lowercase() && c != '_').unwrap_or(rest.len())]
+            &rest[..rest
+                .find(|c: char| !c.is_ascii_lowercase() && c != '_')
+                .unwrap_or(rest.len())]
         })
         .collect()
 }
@@ -117,8 +162,17 @@ fn a_module_with_submodules_is_a_mod_rs() {
         let folder = file.with_extension("");
         folder.is_dir() && !files(&folder, "rs").is_empty()
     };
-    let all = [files(&root(), "rs"), files(&root().with_file_name("tests"), "rs")].concat();
-    assert_eq!(all.into_iter().filter(beside_its_folder).collect::<Vec<_>>(), Vec::<PathBuf>::new());
+    let all = [
+        files(&root(), "rs"),
+        files(&root().with_file_name("tests"), "rs"),
+    ]
+    .concat();
+    assert_eq!(
+        all.into_iter()
+            .filter(beside_its_folder)
+            .collect::<Vec<_>>(),
+        Vec::<PathBuf>::new()
+    );
 }
 
 #[test]
@@ -127,12 +181,22 @@ fn dependencies_point_one_way() {
     for source in sources() {
         let module = source.module();
         let Some((_, allowed)) = MAY_KNOW.iter().find(|(name, _)| *name == module) else {
-            assert!(["lib", "main"].contains(&module), "{module} is in no layer: add it to MAY_KNOW");
+            assert!(
+                ["lib", "main"].contains(&module),
+                "{module} is in no layer: add it to MAY_KNOW"
+            );
             continue;
         };
         // A unit test may use modules that the code under test must not use.
         let is_test = source.name.ends_with("/tests");
-        let tests = if is_test { 0 } else { source.code.find("#[cfg(test)]").unwrap_or(source.code.len()) };
+        let tests = if is_test {
+            0
+        } else {
+            source
+                .code
+                .find("#[cfg(test)]")
+                .unwrap_or(source.code.len())
+        };
         for named in named_modules(&source.code[..tests]) {
             if named != module && named != "error" && !allowed.contains(&named) {
                 wrong.push(format!("{} knows {named}", source.name));
@@ -141,7 +205,9 @@ fn dependencies_point_one_way() {
         let knows_settings = named_modules(&source.code).contains("settings");
         if module == "store"
             && knows_settings
-            && !KNOW_SETTINGS.iter().any(|name| source.name.starts_with(name))
+            && !KNOW_SETTINGS
+                .iter()
+                .any(|name| source.name.starts_with(name))
         {
             wrong.push(format!("{} knows settings", source.name));
         }
@@ -153,7 +219,9 @@ fn dependencies_point_one_way() {
 fn each_layer_may_use_only_the_layers_below_it() {
     for (level, (name, allowed)) in MAY_KNOW.iter().enumerate() {
         let below = &MAY_KNOW[..level];
-        let up = allowed.iter().find(|other| !below.iter().any(|(module, _)| module == *other));
+        let up = allowed
+            .iter()
+            .find(|other| !below.iter().any(|(module, _)| module == *other));
         assert_eq!(up, None, "{name} knows what is above it");
     }
 }
@@ -192,8 +260,11 @@ const CHANGES: [&str; 7] = [
 ];
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as changing.
-const LOCKS: [&str; 3] =
-    ["service/writes/replay/lock.sql", "service/writes/rows/lock_inbox.sql", "service/writes/rows::LOCK"];
+const LOCKS: [&str; 3] = [
+    "service/writes/replay/lock.sql",
+    "service/writes/rows/lock_inbox.sql",
+    "service/writes/rows::LOCK",
+];
 
 /// These statements use only ids and values, and none of our records. That way they could become functions in our
 /// schema, for a role that may not change the tables itself. The same rule applies to statements that call a function
@@ -206,9 +277,19 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
         if !changes && !locks_some && !calls_a_change(&text) {
             continue;
         }
-        assert!(!text.contains("whizbang_operator"), "{name} goes by records of ours");
-        for query in Query::all().iter().filter(|query| query.parts.contains(&text.as_str())) {
-            assert!(query.name.contains("::service::writes::"), "{} uses {name}", query.name);
+        assert!(
+            !text.contains("whizbang_operator"),
+            "{name} goes by records of ours"
+        );
+        for query in Query::all()
+            .iter()
+            .filter(|query| query.parts.contains(&text.as_str()))
+        {
+            assert!(
+                query.name.contains("::service::writes::"),
+                "{} uses {name}",
+                query.name
+            );
         }
         if locks_some {
             locks.push(name);
@@ -220,12 +301,18 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
         found, CHANGES,
         "what changes a row of the service goes through these: store/service/writes/rows.rs"
     );
-    assert_eq!(locks, LOCKS, "rows of the service are locked through these: store/service/writes/rows.rs");
+    assert_eq!(
+        locks, LOCKS,
+        "rows of the service are locked through these: store/service/writes/rows.rs"
+    );
     assert_eq!(
         changed_tables("WITH a AS (UPDATE ONLY public.wh_outbox AS w SET b = 1) SELECT"),
         ["wh_outbox"]
     );
-    assert_eq!(changed_tables("SELECT FROM wh_inbox AS d FOR UPDATE OF d"), Vec::<&str>::new());
+    assert_eq!(
+        changed_tables("SELECT FROM wh_inbox AS d FOR UPDATE OF d"),
+        Vec::<&str>::new()
+    );
 }
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
@@ -241,10 +328,19 @@ const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
 
 #[test]
 fn work_tables_are_read_only_through_their_shapes() {
-    let work_tables = ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events"];
+    let work_tables = [
+        "wh_outbox",
+        "wh_inbox",
+        "wh_inbox_state",
+        "wh_perspective_events",
+    ];
     let naming: Vec<String> = statements()
         .into_iter()
-        .filter(|(_, text)| tables_of(text).iter().any(|table| work_tables.contains(&table.as_str())))
+        .filter(|(_, text)| {
+            tables_of(text)
+                .iter()
+                .any(|table| work_tables.contains(&table.as_str()))
+        })
         .map(|(name, _)| name)
         .filter(|name| !name.starts_with("service/shapes/"))
         .collect();
@@ -260,27 +356,53 @@ fn our_record_is_written_from_its_own_layer() {
             .iter()
             .any(|verb| text.contains(&format!("{verb} whizbang_operator.")))
     };
-    let outside =
-        statements().into_iter().filter(|(name, text)| !name.starts_with("record/") && writes_record(text));
+    let outside = statements()
+        .into_iter()
+        .filter(|(name, text)| !name.starts_with("record/") && writes_record(text));
     let outside: Vec<String> = outside.map(|(name, _)| name).collect();
-    assert_eq!(outside, ["service/writes/bulk/reserve.sql", "service/writes/bulk/unreserve.sql"]);
+    assert_eq!(
+        outside,
+        [
+            "service/writes/bulk/reserve.sql",
+            "service/writes/bulk/unreserve.sql"
+        ]
+    );
 }
 
 /// Each `.sql` file of the store, and each part that a query has in place, with its text. Sorted by name.
 fn statements() -> Vec<(String, String)> {
     let folder = root().join("store");
     let named = |file: PathBuf| {
-        (file.strip_prefix(&folder).unwrap().to_str().unwrap().to_owned(), fs::read_to_string(&file).unwrap())
+        (
+            file.strip_prefix(&folder)
+                .unwrap()
+                .to_str()
+                .unwrap()
+                .to_owned(),
+            fs::read_to_string(&file).unwrap(),
+        )
     };
-    let mut statements: Vec<(String, String)> = files(&folder, "sql").into_iter().map(named).collect();
+    let mut statements: Vec<(String, String)> =
+        files(&folder, "sql").into_iter().map(named).collect();
     let in_files: BTreeSet<String> = statements.iter().map(|(_, text)| text.clone()).collect();
     for query in Query::all() {
-        let (module, constant) =
-            query.name.trim_start_matches("whizbang::store::").rsplit_once("::").unwrap();
+        let (module, constant) = query
+            .name
+            .trim_start_matches("whizbang::store::")
+            .rsplit_once("::")
+            .unwrap();
         let name = format!("{}::{constant}", module.replace("::", "/"));
-        let in_place: BTreeSet<&str> =
-            query.parts.iter().copied().filter(|part| !in_files.contains(*part)).collect();
-        statements.extend(in_place.into_iter().map(|part| (name.clone(), part.to_owned())));
+        let in_place: BTreeSet<&str> = query
+            .parts
+            .iter()
+            .copied()
+            .filter(|part| !in_files.contains(*part))
+            .collect();
+        statements.extend(
+            in_place
+                .into_iter()
+                .map(|part| (name.clone(), part.to_owned())),
+        );
     }
     statements.sort();
     statements
@@ -289,22 +411,36 @@ fn statements() -> Vec<(String, String)> {
 /// The service's tables that a statement changes. The placeholder `{table}` counts as one.
 fn changed_tables(sql: &str) -> Vec<&str> {
     let code = sql.lines().filter(|line| !line.starts_with("--"));
-    let words: Vec<&str> = code.flat_map(str::split_whitespace).filter(|word| *word != "ONLY").collect();
-    let changed = words.windows(3).filter_map(|words| match [words[0].trim_start_matches('('), words[1]] {
-        ["UPDATE" | "TRUNCATE", table] => Some(table),
-        ["INSERT" | "MERGE", "INTO"] | ["DELETE", "FROM"] => Some(words[2]),
-        _ => None,
-    });
+    let words: Vec<&str> = code
+        .flat_map(str::split_whitespace)
+        .filter(|word| *word != "ONLY")
+        .collect();
+    let changed =
+        words
+            .windows(3)
+            .filter_map(|words| match [words[0].trim_start_matches('('), words[1]] {
+                ["UPDATE" | "TRUNCATE", table] => Some(table),
+                ["INSERT" | "MERGE", "INTO"] | ["DELETE", "FROM"] => Some(words[2]),
+                _ => None,
+            });
     let changed = changed.map(|table| table.trim_start_matches("public."));
-    changed.filter(|table| table.starts_with("wh_") || *table == "{table}").collect()
+    changed
+        .filter(|table| table.starts_with("wh_") || *table == "{table}")
+        .collect()
 }
 
 /// Whether a statement locks rows of the service's tables.
 fn locks_rows(sql: &str) -> bool {
     let code: Vec<&str> = sql.lines().filter(|line| !line.starts_with("--")).collect();
     let code = code.join(" ");
-    let locks = ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"].iter().any(|lock| code.contains(lock));
-    locks && (code.contains("{table}") || tables_of(&code).iter().any(|table| table.starts_with("wh_")))
+    let locks = ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"]
+        .iter()
+        .any(|lock| code.contains(lock));
+    locks
+        && (code.contains("{table}")
+            || tables_of(&code)
+                .iter()
+                .any(|table| table.starts_with("wh_")))
 }
 
 /// Whether a statement calls a function of the service that changes rows.
@@ -324,13 +460,25 @@ fn calls_a_change(sql: &str) -> bool {
 
 #[test]
 fn only_the_terminal_layer_prints() {
-    let words = ["println!", "eprintln!", "print!(", "dbg!", "io::stdout()", "io::stderr()", "process::exit"];
+    let words = [
+        "println!",
+        "eprintln!",
+        "print!(",
+        "dbg!",
+        "io::stdout()",
+        "io::stderr()",
+        "process::exit",
+    ];
     for source in sources() {
         for word in words {
             // The package manager's output is redirected to standard error.
             let hands_over = source.name == "demo/packages" && word == "io::stderr()";
             let allowed = source.module() == "ui" && word.starts_with("io::") || hands_over;
-            assert!(allowed || !source.code.contains(word), "{} has {word}", source.name);
+            assert!(
+                allowed || !source.code.contains(word),
+                "{} has {word}",
+                source.name
+            );
         }
     }
 }
@@ -338,8 +486,12 @@ fn only_the_terminal_layer_prints() {
 #[test]
 fn sql_is_written_only_in_declarations() {
     // Advice and scripts for a DBA are printed, never run.
-    let printed =
-        ["store/record/migrate/plan", "store/service/privileges", "commands/doctor/", "domain/index_advice"];
+    let printed = [
+        "store/record/migrate/plan",
+        "store/service/privileges",
+        "commands/doctor/",
+        "domain/index_advice",
+    ];
     let starts = [
         "\"SELECT ",
         "\"INSERT ",
@@ -352,13 +504,23 @@ fn sql_is_written_only_in_declarations() {
         "\"GRANT ",
     ];
     for source in sources() {
-        let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
+        let tests = source
+            .code
+            .find("#[cfg(test)]")
+            .unwrap_or(source.code.len());
         let code = &source.code[..tests];
         let declared = code
             .split_once("\nqueries! {")
             .and_then(|(before, rest)| Some((before, rest.split_once("\n}")?.1)));
-        let code = declared.map_or_else(|| code.to_owned(), |(before, after)| [before, after].concat());
-        assert!(declared.is_none() || source.module() == "store", "{} declares queries", source.name);
+        let code = declared.map_or_else(
+            || code.to_owned(),
+            |(before, after)| [before, after].concat(),
+        );
+        assert!(
+            declared.is_none() || source.module() == "store",
+            "{} declares queries",
+            source.name
+        );
         let defines_shapes = source.name == "store/service/shapes";
         if source.module() == "demo"
             || defines_shapes
@@ -369,8 +531,14 @@ fn sql_is_written_only_in_declarations() {
         for start in starts {
             assert!(!code.contains(start), "{} has SQL: {start}", source.name);
         }
-        let runs = ["sqlx::query", "raw_sql("].iter().any(|word| code.contains(word));
-        assert!(!runs || source.module() == "store", "{} runs SQL", source.name);
+        let runs = ["sqlx::query", "raw_sql("]
+            .iter()
+            .any(|word| code.contains(word));
+        assert!(
+            !runs || source.module() == "store",
+            "{} runs SQL",
+            source.name
+        );
     }
 }
 
@@ -379,14 +547,19 @@ fn every_sql_file_is_used_and_says_what_it_is_for() {
     let code: String = sources().into_iter().map(|source| source.code).collect();
     let mut wrong = Vec::new();
     let sql = root().join("store");
-    let texts: Vec<String> =
-        files(&sql, "sql").iter().map(|path| fs::read_to_string(path).unwrap()).collect();
+    let texts: Vec<String> = files(&sql, "sql")
+        .iter()
+        .map(|path| fs::read_to_string(path).unwrap())
+        .collect();
     for (path, text) in files(&sql, "sql").iter().zip(&texts) {
         let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
         if !code.contains(&format!("\"{name}\"")) {
             wrong.push(format!("{name} is not included anywhere"));
         }
-        let comments = text.lines().take_while(|line| line.starts_with("--")).count();
+        let comments = text
+            .lines()
+            .take_while(|line| line.starts_with("--"))
+            .count();
         if comments == 0 && text.lines().count() > 1 {
             wrong.push(format!("{name} does not say what it is for"));
         }
@@ -399,27 +572,53 @@ fn every_sql_file_is_used_and_says_what_it_is_for() {
 fn every_query_is_sent() {
     let sources = sources();
     for query in Query::all() {
-        let (module, constant) = query.name.trim_start_matches("whizbang::").rsplit_once("::").unwrap();
-        let source = sources.iter().find(|source| source.name == module.replace("::", "/")).unwrap();
-        let words = source.code.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
-        let imported = sources.iter().any(|other| other.code.contains(&format!("::{constant};")));
-        assert!(imported || words.filter(|word| *word == constant).count() > 1, "{}", query.name);
+        let (module, constant) = query
+            .name
+            .trim_start_matches("whizbang::")
+            .rsplit_once("::")
+            .unwrap();
+        let source = sources
+            .iter()
+            .find(|source| source.name == module.replace("::", "/"))
+            .unwrap();
+        let words = source
+            .code
+            .split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let imported = sources
+            .iter()
+            .any(|other| other.code.contains(&format!("::{constant};")));
+        assert!(
+            imported || words.filter(|word| *word == constant).count() > 1,
+            "{}",
+            query.name
+        );
     }
 }
 
 /// The names after FROM, JOIN, INTO and UPDATE that are tables of the service or our own.
 fn tables_of(sql: &str) -> BTreeSet<String> {
-    let code: Vec<&str> = sql.lines().map(|line| line.split("--").next().unwrap()).collect();
-    let words: Vec<&str> = code.iter().flat_map(|line| line.split_whitespace()).collect();
+    let code: Vec<&str> = sql
+        .lines()
+        .map(|line| line.split("--").next().unwrap())
+        .collect();
+    let words: Vec<&str> = code
+        .iter()
+        .flat_map(|line| line.split_whitespace())
+        .collect();
     words
         .windows(2)
-        .filter(|pair| ["FROM", "JOIN", "INTO", "UPDATE", "ONLY"].contains(&pair[0].trim_start_matches('(')))
+        .filter(|pair| {
+            ["FROM", "JOIN", "INTO", "UPDATE", "ONLY"].contains(&pair[0].trim_start_matches('('))
+        })
         .map(|pair| pair[1].trim_start_matches("public."))
         .filter_map(|name| {
-            let end = name.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(name.len());
+            let end = name
+                .find(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+                .unwrap_or(name.len());
             let called = name[end..].starts_with('(');
             let name = &name[..end];
-            (!called && (name.starts_with("wh_") || name == "whizbang_operator")).then(|| name.to_owned())
+            (!called && (name.starts_with("wh_") || name == "whizbang_operator"))
+                .then(|| name.to_owned())
         })
         .collect()
 }

@@ -29,9 +29,19 @@ const STEPS: usize = 14;
 #[derive(Clone, Debug)]
 enum Step {
     /// An operator's command on one message, as a dry run or for real.
-    Operator { verb: Verb, message: usize, overrides: bool, dry_run: bool },
+    Operator {
+        verb: Verb,
+        message: usize,
+        overrides: bool,
+        dry_run: bool,
+    },
     /// An operator's command on a whole stream, in one transaction or in several. It may be killed at any time.
-    Selection { verb: Verb, stream: usize, chunk: u32, killed_after: Option<u64> },
+    Selection {
+        verb: Verb,
+        stream: usize,
+        chunk: u32,
+        killed_after: Option<u64>,
+    },
     /// A worker claims rows of a table, and then completes them, fails them or keeps their leases.
     Worker { table: WorkTable, fate: Fate },
     /// The service recovers the dead letters that are due.
@@ -83,12 +93,19 @@ impl Verb {
     pub fn words(self) -> (&'static [&'static str], &'static [&'static str]) {
         match self {
             Self::Promote => (&["promote", "--generation", "g1"], &["--steal"]),
-            Self::PromoteForTheService => {
-                (&["promote", "--generation", "g1", "--let-service-recover"], &["--steal"])
-            }
+            Self::PromoteForTheService => (
+                &["promote", "--generation", "g1", "--let-service-recover"],
+                &["--steal"],
+            ),
             Self::Park => (&["park"], &["--steal", "--accept-deletion"]),
-            Self::Unpark => (&["unpark"], &["--steal", "--reset-attempts", "--accept-deletion"]),
-            Self::Retry => (&["retry"], &["--steal", "--reset-attempts", "--accept-deletion"]),
+            Self::Unpark => (
+                &["unpark"],
+                &["--steal", "--reset-attempts", "--accept-deletion"],
+            ),
+            Self::Retry => (
+                &["retry"],
+                &["--steal", "--reset-attempts", "--accept-deletion"],
+            ),
             Self::Release => (&["release"], &["--steal", "--accept-deletion"]),
             Self::Replay => (
                 &["replay"],
@@ -102,27 +119,50 @@ impl Verb {
                 ],
             ),
             Self::Hold => (&["dlq", "hold"], &["--override-disposition"]),
-            Self::HoldUntilDeploy => {
-                (&["dlq", "hold", "--until-deploy"], &["--override-disposition", "--assume-own"])
-            }
-            Self::Unhold => (&["dlq", "unhold"], &["--override-disposition", "--assume-own"]),
+            Self::HoldUntilDeploy => (
+                &["dlq", "hold", "--until-deploy"],
+                &["--override-disposition", "--assume-own"],
+            ),
+            Self::Unhold => (
+                &["dlq", "unhold"],
+                &["--override-disposition", "--assume-own"],
+            ),
             Self::GiveUp => (&["dlq", "give-up"], &[]),
-            Self::RetryByService => {
-                (&["dlq", "retry-by-service"], &["--override-disposition", "--assume-own"])
-            }
+            Self::RetryByService => (
+                &["dlq", "retry-by-service"],
+                &["--override-disposition", "--assume-own"],
+            ),
         }
     }
 }
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let verb = prop::sample::select(Verb::ALL.to_vec());
-    let operator = (verb, 0..=OCCURRENCE, any::<bool>(), prop::bool::weighted(0.2))
-        .prop_map(|(verb, message, overrides, dry_run)| Step::Operator { verb, message, overrides, dry_run });
+    let operator = (
+        verb,
+        0..=OCCURRENCE,
+        any::<bool>(),
+        prop::bool::weighted(0.2),
+    )
+        .prop_map(|(verb, message, overrides, dry_run)| Step::Operator {
+            verb,
+            message,
+            overrides,
+            dry_run,
+        });
     let verb = prop::sample::select(Verb::ALL.to_vec());
-    let selection =
-        (verb, 0..STREAMS, prop::sample::select(vec![1, 500]), prop::option::of(20..90_u64)).prop_map(
-            |(verb, stream, chunk, killed_after)| Step::Selection { verb, stream, chunk, killed_after },
-        );
+    let selection = (
+        verb,
+        0..STREAMS,
+        prop::sample::select(vec![1, 500]),
+        prop::option::of(20..90_u64),
+    )
+        .prop_map(|(verb, stream, chunk, killed_after)| Step::Selection {
+            verb,
+            stream,
+            chunk,
+            killed_after,
+        });
     let table = prop::sample::select(WorkTable::ALL.to_vec());
     let fate = prop::sample::select(vec![Fate::Done, Fate::Failed, Fate::Failed, Fate::Kept]);
     let worker = (table, fate).prop_map(|(table, fate)| Step::Worker { table, fate });
@@ -150,7 +190,12 @@ impl Model {
                 &steps[..=number]
             );
         }
-        assert!(self.runs <= 1, "the occurrence ran {} times after {:#?}", self.runs, &steps[..=number]);
+        assert!(
+            self.runs <= 1,
+            "the occurrence ran {} times after {:#?}",
+            self.runs,
+            &steps[..=number]
+        );
     }
 }
 
@@ -190,25 +235,61 @@ async fn every_message_is_in_one_place(db: TestDatabase) {
 
 /// Covers sequences that random runs rarely hit. Each step moves a failed occurrence closer to a second run.
 async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDatabase) {
-    let worker = |fate| Step::Worker { table: WorkTable::Outbox, fate };
+    let worker = |fate| Step::Worker {
+        table: WorkTable::Outbox,
+        fate,
+    };
     for verb in [Verb::HoldUntilDeploy, Verb::Unhold, Verb::RetryByService] {
-        let operator = |verb| Step::Operator { verb, message: OCCURRENCE, overrides: true, dry_run: false };
-        let decided = [worker(Fate::Failed), operator(Verb::Promote), operator(verb), Step::Deploy];
-        let again = [Step::Recovery, worker(Fate::Done), Step::Recovery, worker(Fate::Done)];
+        let operator = |verb| Step::Operator {
+            verb,
+            message: OCCURRENCE,
+            overrides: true,
+            dry_run: false,
+        };
+        let decided = [
+            worker(Fate::Failed),
+            operator(Verb::Promote),
+            operator(verb),
+            Step::Deploy,
+        ];
+        let again = [
+            Step::Recovery,
+            worker(Fate::Done),
+            Step::Recovery,
+            worker(Fate::Done),
+        ];
         walk(&db, decided.into_iter().chain(again).collect()).await;
     }
 }
-on_every_era_and_e!(every_message_is_in_one_place, no_decision_about_a_dead_letter_runs_an_occurrence_twice);
+on_every_era_and_e!(
+    every_message_is_in_one_place,
+    no_decision_about_a_dead_letter_runs_an_occurrence_twice
+);
 
 async fn walk(db: &TestDatabase, steps: Vec<Step>) {
     let mut worker = Worker::start(db).await;
-    let mut model = Model { messages: Vec::new(), done: BTreeSet::new(), runs: 0 };
+    let mut model = Model {
+        messages: Vec::new(),
+        done: BTreeSet::new(),
+        runs: 0,
+    };
     let streams: [Uuid; STREAMS] = std::array::from_fn(|_| Uuid::now_v7());
     for number in 0..MESSAGES {
         let table = WorkTable::ALL[number % WorkTable::ALL.len()];
         let stream = streams[number % STREAMS];
-        let event = db.insert(Row::stored_event(stream, i32::try_from(number).unwrap() + 1)).await;
-        let row = table.row().id(event).event(event).stream(stream).attempts(8).failures(8);
+        let event = db
+            .insert(Row::stored_event(
+                stream,
+                i32::try_from(number).unwrap() + 1,
+            ))
+            .await;
+        let row = table
+            .row()
+            .id(event)
+            .event(event)
+            .stream(stream)
+            .attempts(8)
+            .failures(8);
         model.messages.push(db.insert(row).await);
     }
     let schedule = db.insert(Row::schedule(1)).await;
@@ -216,10 +297,20 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
     model.messages.push(db.insert(occurrence).await);
     for (number, step) in steps.iter().enumerate() {
         match step {
-            Step::Operator { verb, message, overrides, dry_run } => {
+            Step::Operator {
+                verb,
+                message,
+                overrides,
+                dry_run,
+            } => {
                 operate(db, *verb, model.messages[*message], *overrides, *dry_run).await;
             }
-            Step::Selection { verb, stream, chunk, killed_after } => {
+            Step::Selection {
+                verb,
+                stream,
+                chunk,
+                killed_after,
+            } => {
                 select(db, *verb, streams[*stream], *chunk, *killed_after).await;
             }
             Step::Worker { table, fate } => {
@@ -241,13 +332,18 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
             Step::Deploy if waits_again(db).await => {}
             Step::Deploy => {
                 let generation = format!("g2.{number}");
-                db.execute(&format!("SELECT orders_svc.reset_dead_letters_for_generation('{generation}')"))
-                    .await;
+                db.execute(&format!(
+                    "SELECT orders_svc.reset_dead_letters_for_generation('{generation}')"
+                ))
+                .await;
             }
         }
         model.check(db, &steps, number).await;
     }
-    Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
     // Remove this worker, so that the worker of the next run is the only one and can claim every row.
     worker.vanish().await;
 }
@@ -265,7 +361,9 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
     let records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
     let (tables, recorded) = (db.checksum_wh_tables().await, records().await);
     let mut program =
-        Whizbang::new(db).args(words).args([&message.to_string(), "--reason", "model", "--yes"]);
+        Whizbang::new(db)
+            .args(words)
+            .args([&message.to_string(), "--reason", "model", "--yes"]);
     if overrides {
         program = program.args(flags);
     }
@@ -274,27 +372,55 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
     }
     let output = program.run();
     let unchanged = db.checksum_wh_tables().await == tables;
-    let context = format!("{verb:?} {message}: exit {} {}{}", output.status, output.stdout, output.stderr);
+    let context = format!(
+        "{verb:?} {message}: exit {} {}{}",
+        output.status, output.stdout, output.stderr
+    );
     match (output.status, dry_run) {
-        (0, true) => assert!(unchanged && records().await == recorded, "a dry run left a trace: {context}"),
-        (0 | 3, false) => assert_eq!(records().await, recorded + 1, "one record a change: {context}"),
+        (0, true) => assert!(
+            unchanged && records().await == recorded,
+            "a dry run left a trace: {context}"
+        ),
+        (0 | 3, false) => assert_eq!(
+            records().await,
+            recorded + 1,
+            "one record a change: {context}"
+        ),
         (6, false) => {
             assert!(unchanged, "a refusal changed a table: {context}");
-            assert_eq!(records().await, recorded + 1, "one record a refusal: {context}");
+            assert_eq!(
+                records().await,
+                recorded + 1,
+                "one record a refusal: {context}"
+            );
         }
         _ => panic!("unexpected exit: {context}"),
     }
-    let unsettled: i64 =
-        db.scalar("SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL").await;
+    let unsettled: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL")
+        .await;
     assert_eq!(unsettled, 0, "an operation is not settled: {context}");
 }
 
 /// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be atomic. A stored plan
 /// is then resumed.
-async fn select(db: &TestDatabase, verb: Verb, stream: Uuid, chunk: u32, killed_after: Option<u64>) {
+async fn select(
+    db: &TestDatabase,
+    verb: Verb,
+    stream: Uuid,
+    chunk: u32,
+    killed_after: Option<u64>,
+) {
     let (words, flags) = verb.words();
-    let selection =
-        ["--stream", &stream.to_string(), "--chunk", &chunk.to_string(), "--reason", "model", "--yes"];
+    let selection = [
+        "--stream",
+        &stream.to_string(),
+        "--chunk",
+        &chunk.to_string(),
+        "--reason",
+        "model",
+        "--yes",
+    ];
     let program = Whizbang::new(db).args(words).args(selection).args(flags);
     let tables = db.checksum_wh_tables().await;
     let running = program.spawn();
@@ -306,15 +432,37 @@ async fn select(db: &TestDatabase, verb: Verb, stream: Uuid, chunk: u32, killed_
     // The server takes a while to notice that the client is gone.
     db.until("SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE 'whizbang%'")
         .await;
-    let context = format!("{verb:?} {stream}: exit {} {}{}", output.status, output.stdout, output.stderr);
-    assert!(matches!(output.status, 0 | 3 | 6 | -9), "unexpected exit: {context}");
+    let context = format!(
+        "{verb:?} {stream}: exit {} {}{}",
+        output.status, output.stdout, output.stderr
+    );
+    assert!(
+        matches!(output.status, 0 | 3 | 6 | -9),
+        "unexpected exit: {context}"
+    );
     if output.status == 6 {
-        assert!(db.checksum_wh_tables().await == tables, "a refusal changed a table: {context}");
+        assert!(
+            db.checksum_wh_tables().await == tables,
+            "a refusal changed a table: {context}"
+        );
     }
     let open = "SELECT operation_id::text FROM whizbang_operator.operations WHERE settled_at IS NULL LIMIT 1";
-    if let Some(operation) = db.scalar::<Option<String>>(&format!("SELECT ({open})")).await {
-        assert!(killed_after.is_some(), "an operation is not settled: {context}");
-        Whizbang::new(db).args(["operation", "resume", &operation, "--yes"]).run();
-        assert_eq!(db.scalar::<Option<String>>(&format!("SELECT ({open})")).await, None, "{context}");
+    if let Some(operation) = db
+        .scalar::<Option<String>>(&format!("SELECT ({open})"))
+        .await
+    {
+        assert!(
+            killed_after.is_some(),
+            "an operation is not settled: {context}"
+        );
+        Whizbang::new(db)
+            .args(["operation", "resume", &operation, "--yes"])
+            .run();
+        assert_eq!(
+            db.scalar::<Option<String>>(&format!("SELECT ({open})"))
+                .await,
+            None,
+            "{context}"
+        );
     }
 }

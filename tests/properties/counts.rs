@@ -39,44 +39,89 @@ fn any<T>(runner: &mut TestRunner, strategy: impl Strategy<Value = T>) -> T {
 
 fn run(db: &TestDatabase, words: &[&str], filter: &[&str]) -> Value {
     let args = [words, filter].concat();
-    Whizbang::new(db).args(args).args(["-o", "json"]).run().expect_status(0).json()
+    Whizbang::new(db)
+        .args(args)
+        .args(["-o", "json"])
+        .run()
+        .expect_status(0)
+        .json()
 }
 
 /// The sum of a column of a report.
 fn sum(report: &Value, column: &str) -> u64 {
     let rows = report["data"].as_array().unwrap();
-    rows.iter().map(|row| row[column].as_u64().unwrap_or_else(|| panic!("{column} of {row}"))).sum()
+    rows.iter()
+        .map(|row| {
+            row[column]
+                .as_u64()
+                .unwrap_or_else(|| panic!("{column} of {row}"))
+        })
+        .sum()
 }
 
 /// Picks up to two of `flags` and exactly one of `one`, and splits them into arguments.
-fn some(runner: &mut TestRunner, flags: &[&'static str], one: &[&'static str]) -> Vec<&'static str> {
+fn some(
+    runner: &mut TestRunner,
+    flags: &[&'static str],
+    one: &[&'static str],
+) -> Vec<&'static str> {
     let mut chosen = any(runner, subsequence(flags.to_vec(), 0..=2));
     chosen.push(any(runner, select(one.to_vec())));
-    chosen.iter().flat_map(|flag| flag.split_ascii_whitespace()).collect()
+    chosen
+        .iter()
+        .flat_map(|flag| flag.split_ascii_whitespace())
+        .collect()
 }
 
 async fn dead_letters_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {
         let table = any(&mut runner, select(WorkTable::ALL.to_vec()));
-        let (error, generation) =
-            any(&mut runner, (select(ERRORS.to_vec()), select(vec!["build-1", "build-2"])));
-        let (status, disposition, attempts) = any(&mut runner, (0..5, 0..4, select(vec![0, 3, 10])));
-        let letter = table.dead_letter().error(error).generation(generation).attempts(attempts);
-        let letter = letter.status(status).column("operator_disposition", disposition);
+        let (error, generation) = any(
+            &mut runner,
+            (select(ERRORS.to_vec()), select(vec!["build-1", "build-2"])),
+        );
+        let (status, disposition, attempts) =
+            any(&mut runner, (0..5, 0..4, select(vec![0, 3, 10])));
+        let letter = table
+            .dead_letter()
+            .error(error)
+            .generation(generation)
+            .attempts(attempts);
+        let letter = letter
+            .status(status)
+            .column("operator_disposition", disposition);
         let (reason, recoveries) = any(&mut runner, (select(vec![1, 2, 5, 22, 70]), 0..4));
-        let letter = letter.reason(reason).column("recovery_attempts", recoveries);
+        let letter = letter
+            .reason(reason)
+            .column("recovery_attempts", recoveries);
         let letter = letter.at(any(&mut runner, select(vec!["-1h", "-3days"])));
-        db.insert(letter.column("recovered_at", (status == 3).then_some("now"))).await;
+        db.insert(letter.column("recovered_at", (status == 3).then_some("now")))
+            .await;
     }
     let count = |status| {
-        run(&db, &["dlq", "list", "--limit", "1000", "--status", status], &[])["page"]["count"].clone()
+        run(
+            &db,
+            &["dlq", "list", "--limit", "1000", "--status", status],
+            &[],
+        )["page"]["count"]
+            .clone()
     };
     let overview = &run(&db, &["overview"], &[])["data"][0];
-    let need = overview["needs"].as_array().unwrap().iter().find(|need| need["check"] == "dead-letters");
-    for (line, status) in [(need.unwrap(), "needs-decision"), (&overview["on_hold"][0], "held-by-operator")] {
+    let need = overview["needs"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|need| need["check"] == "dead-letters");
+    for (line, status) in [
+        (need.unwrap(), "needs-decision"),
+        (&overview["on_hold"][0], "held-by-operator"),
+    ] {
         assert!(line["command"].as_str().unwrap().contains(status), "{line}");
-        assert_eq!(line["text"].as_str().unwrap().split(' ').next().unwrap(), count(status).to_string());
+        assert_eq!(
+            line["text"].as_str().unwrap().split(' ').next().unwrap(),
+            count(status).to_string()
+        );
     }
     let flags = [
         "--table outbox",
@@ -90,8 +135,13 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--error-matches (full|no)$",
         "--verdict retry",
     ];
-    let one =
-        ["--attempts >=0", "--attempts >3", "--never-attempted", "--older-than 1day", "--newer-than 1day"];
+    let one = [
+        "--attempts >=0",
+        "--attempts >3",
+        "--never-attempted",
+        "--older-than 1day",
+        "--newer-than 1day",
+    ];
     let mut seen = 0;
     for _ in 0..FILTERS {
         let filter = some(&mut runner, &flags, &one);
@@ -101,24 +151,58 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             "service" => {
                 let reason = row["failure_reason"].as_str().unwrap().parse().unwrap();
                 let tries = row["recovery_attempts"].as_i64().unwrap();
-                matches!(next_step(reason, tries.try_into().unwrap()), PolicyStep::End { .. })
+                matches!(
+                    next_step(reason, tries.try_into().unwrap()),
+                    PolicyStep::End { .. }
+                )
             }
-            next => ["held-until-deploy", "held-until-campaign", "interrupted", "unknown"].contains(&next),
+            next => [
+                "held-until-deploy",
+                "held-until-campaign",
+                "interrupted",
+                "unknown",
+            ]
+            .contains(&next),
         };
-        let (all, left) = (listed.len() as u64, listed.iter().filter(left).count() as u64);
-        for count in
-            [&["dlq", "groups"][..], &["dlq", "histogram"], &["dlq", "histogram", "--by", "signature"]]
-        {
+        let (all, left) = (
+            listed.len() as u64,
+            listed.iter().filter(left).count() as u64,
+        );
+        for count in [
+            &["dlq", "groups"][..],
+            &["dlq", "histogram"],
+            &["dlq", "histogram", "--by", "signature"],
+        ] {
             let report = run(&db, count, &filter);
-            let counted =
-                (sum(&report, "count"), report["summary"]["total"].as_u64(), sum(&report, "needs_you"));
+            let counted = (
+                sum(&report, "count"),
+                report["summary"]["total"].as_u64(),
+                sum(&report, "needs_you"),
+            );
             assert_eq!(counted, (all, Some(all), left), "{count:?} {filter:?}");
         }
-        let change = ["dlq", "give-up", "--all", "--dry-run", "--reason", "r", "--expect", &all.to_string()];
-        let is_given_up =
-            |row: &Value| row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed";
-        let open = listed.iter().filter(|row| row["status"] != "recovered" && !is_given_up(row)).count();
-        assert_eq!(run(&db, &change, &filter)["summary"]["matched"], open, "{filter:?}");
+        let change = [
+            "dlq",
+            "give-up",
+            "--all",
+            "--dry-run",
+            "--reason",
+            "r",
+            "--expect",
+            &all.to_string(),
+        ];
+        let is_given_up = |row: &Value| {
+            row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed"
+        };
+        let open = listed
+            .iter()
+            .filter(|row| row["status"] != "recovered" && !is_given_up(row))
+            .count();
+        assert_eq!(
+            run(&db, &change, &filter)["summary"]["matched"],
+            open,
+            "{filter:?}"
+        );
         seen += all;
     }
     assert!(seen > 0);
@@ -128,9 +212,18 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
     let mut runner = TestRunner::deterministic();
     for _ in 0..ROWS {
         let table = any(&mut runner, select(WorkTable::ALL.to_vec()));
-        let (error, tries) = any(&mut runner, (select(ERRORS.to_vec()), select(vec![0, 3, 12])));
-        let row: Row = table.row().failed(error).scheduled_in("1h").attempts(tries).failures(tries);
-        db.insert(row.at(any(&mut runner, select(vec!["-1h", "-3days"])))).await;
+        let (error, tries) = any(
+            &mut runner,
+            (select(ERRORS.to_vec()), select(vec![0, 3, 12])),
+        );
+        let row: Row = table
+            .row()
+            .failed(error)
+            .scheduled_in("1h")
+            .attempts(tries)
+            .failures(tries);
+        db.insert(row.at(any(&mut runner, select(vec!["-1h", "-3days"]))))
+            .await;
     }
     let flags = [
         "--table outbox",
@@ -142,16 +235,29 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
         "--older-than 1day",
         "--verdict retry",
     ];
-    let one = ["--min-attempts 0", "--min-attempts 10", "--attempts <=3", "--never-attempted"];
+    let one = [
+        "--min-attempts 0",
+        "--min-attempts 10",
+        "--attempts <=3",
+        "--never-attempted",
+    ];
     let mut seen = 0;
     for _ in 0..FILTERS {
         let filter = some(&mut runner, &flags, &one);
         let listed = run(&db, &["poison", "list", "--limit", "1000"], &filter);
         let all = listed["data"].as_array().unwrap().len() as u64;
         let counted = run(&db, &["poison", "histogram", "--by", "signature"], &filter);
-        assert_eq!((sum(&counted, "count"), &counted["summary"]["total"]), (all, &all.into()), "{filter:?}");
+        assert_eq!(
+            (sum(&counted, "count"), &counted["summary"]["total"]),
+            (all, &all.into()),
+            "{filter:?}"
+        );
         let change = ["park", "--all", "--dry-run", "--reason", "r"];
-        assert_eq!(run(&db, &change, &filter)["summary"]["matched"], all, "{filter:?}");
+        assert_eq!(
+            run(&db, &change, &filter)["summary"]["matched"],
+            all,
+            "{filter:?}"
+        );
         seen += all;
     }
     assert!(seen > 0);

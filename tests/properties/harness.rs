@@ -19,19 +19,29 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
             worker
                 .round(table, |_| {
                     turn += 1;
-                    if turn % 3 == 0 { Step::Done } else { Step::Failed("boom".to_owned()) }
+                    if turn % 3 == 0 {
+                        Step::Done
+                    } else {
+                        Step::Failed("boom".to_owned())
+                    }
                 })
                 .await;
             worker.recover_due(2).await;
         }
         let done = turn / 3;
-        let waiting: i64 = db.scalar(&format!("SELECT count(*) FROM {}", table.name())).await;
+        let waiting: i64 = db
+            .scalar(&format!("SELECT count(*) FROM {}", table.name()))
+            .await;
         let dead: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM wh_dead_letters WHERE source_table = '{}' AND recovered_at IS NULL AND recovery_status <> 1",
                 table.name()
             ))
             .await;
-        assert_eq!(waiting + dead + done, 6, "{table:?}: {waiting} {dead} {done}");
+        assert_eq!(
+            waiting + dead + done,
+            6,
+            "{table:?}: {waiting} {dead} {done}"
+        );
     }
 }

@@ -9,13 +9,20 @@ use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
 /// The seeds to run, which are the first `count` by default.
 pub fn seeds(count: u64) -> Range<u64> {
-    let Ok(chosen) = std::env::var("WHIZBANG_MODEL_SEEDS") else { return 0..count };
-    let (first, end) = chosen.split_once("..").expect("WHIZBANG_MODEL_SEEDS is a range such as 100..400");
+    let Ok(chosen) = std::env::var("WHIZBANG_MODEL_SEEDS") else {
+        return 0..count;
+    };
+    let (first, end) = chosen
+        .split_once("..")
+        .expect("WHIZBANG_MODEL_SEEDS is a range such as 100..400");
     first.parse().unwrap()..end.parse().unwrap()
 }
 
 /// The value of a strategy for one seed.
 pub fn generate<S: Strategy>(strategy: S, seed: u64) -> S::Value {
     let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
-    strategy.new_tree(&mut TestRunner::new_with_rng(Config::default(), rng)).unwrap().current()
+    strategy
+        .new_tree(&mut TestRunner::new_with_rng(Config::default(), rng))
+        .unwrap()
+        .current()
 }

@@ -85,7 +85,10 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
         let (db, messages) = (Arc::clone(&db), messages.clone());
         tokio::task::spawn_blocking(move || operate(&db, &messages, end))
     });
-    let done = work(&db, table, || operators.iter().all(|operator| operator.is_finished())).await;
+    let done = work(&db, table, || {
+        operators.iter().all(|operator| operator.is_finished())
+    })
+    .await;
     let mut reports = Vec::new();
     for operator in operators {
         reports.extend(operator.await.unwrap());
@@ -128,8 +131,13 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
         let version = i32::try_from(number / STREAMS).unwrap() + 1;
         let event = db.insert(Row::stored_event(*stream, version)).await;
         let dead = number % 2 == 1;
-        let row = if dead { table.dead_letter().source(event) } else { table.row().id(event) };
-        db.insert(row.stream(*stream).event(event).attempts(5).failures(5)).await;
+        let row = if dead {
+            table.dead_letter().source(event)
+        } else {
+            table.row().id(event)
+        };
+        db.insert(row.stream(*stream).event(event).attempts(5).failures(5))
+            .await;
         messages.push(event);
     }
     messages
@@ -147,7 +155,13 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
             // Long enough for an operator to interfere.
             tokio::time::sleep(Duration::from_millis(dice.below(20))).await;
             if worker.past_cap(table, id).await {
-                worker.dead_letter(table, id, Some("MaxAttemptsExceeded: given up by the worker")).await;
+                worker
+                    .dead_letter(
+                        table,
+                        id,
+                        Some("MaxAttemptsExceeded: given up by the worker"),
+                    )
+                    .await;
                 continue;
             }
             match dice.below(5) {
@@ -155,7 +169,11 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
                     let finished = worker.complete(table, id).await;
                     assert!(!finished || done.insert(id), "{id} ran to its end twice");
                 }
-                1..3 => worker.fail(table, id, "System.TimeoutException: boom").await,
+                1..3 => {
+                    worker
+                        .fail(table, id, "System.TimeoutException: boom")
+                        .await
+                }
                 _ => {}
             }
         }
@@ -177,15 +195,18 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
     while Instant::now() < end || reports.len() < RUNS {
         let (words, flags) = dice.pick(&VERBS).words();
         let ids = [(); 3].map(|()| dice.pick(messages).to_string());
-        let mut program = Whizbang::new(db).args(words).args(&ids[dice.below(3) as usize..]).args([
-            "--reason",
-            "storm",
-            "--yes",
-            "-o",
-            "json",
-            "--lock-timeout",
-            "500ms",
-        ]);
+        let mut program = Whizbang::new(db)
+            .args(words)
+            .args(&ids[dice.below(3) as usize..])
+            .args([
+                "--reason",
+                "storm",
+                "--yes",
+                "-o",
+                "json",
+                "--lock-timeout",
+                "500ms",
+            ]);
         if dice.below(4) > 0 {
             program = program.args(flags);
         }
@@ -225,7 +246,10 @@ async fn until_nobody_is_left(db: &TestDatabase) {
 }
 
 async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
-    Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
     for (operation, done) in reports {
         let recorded: Option<i64> = db
             .scalar(&format!(

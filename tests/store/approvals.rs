@@ -16,10 +16,23 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 pub fn store(url: &str) -> Store {
-    let flags = SettingsFlags { database_url: Some(url.to_owned()), ..SettingsFlags::default() };
-    let target = resolve(&flags, &Env::empty().with_os_user("ann")).unwrap().target;
+    let flags = SettingsFlags {
+        database_url: Some(url.to_owned()),
+        ..SettingsFlags::default()
+    };
+    let target = resolve(&flags, &Env::empty().with_os_user("ann"))
+        .unwrap()
+        .target;
     let limit = Duration::from_secs(20);
-    Store::new(target, Limits { connect: limit, statement: limit, lock: limit }, Scope::Only)
+    Store::new(
+        target,
+        Limits {
+            connect: limit,
+            statement: limit,
+            lock: limit,
+        },
+        Scope::Only,
+    )
 }
 
 fn request() -> Request {
@@ -44,7 +57,9 @@ fn request() -> Request {
 }
 
 fn by() -> Attribution {
-    Attribution { record: json!({"actor": "ann", "reason": "r"}) }
+    Attribution {
+        record: json!({"actor": "ann", "reason": "r"}),
+    }
 }
 
 async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
@@ -62,7 +77,8 @@ async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
 /// A database that requires a second person, and a store for each of the two.
 async fn two() -> (TestDatabase, Store, Store) {
     let db = TestDatabase::new(Era::C).await;
-    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)").await;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)")
+        .await;
     let (role, url) = db.create_role().await;
     db.execute(&format!("ALTER ROLE {role} SUPERUSER")).await;
     let (first, second) = (store(&db.url()), store(&url));
@@ -76,11 +92,26 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
     let plan = first.propose(&request).await.unwrap();
     assert_eq!((plan.members, plan.awaits), (1, true));
     let refused = first.perform(&request, &by(), done).await.unwrap_err();
-    assert_eq!(refused.status(), ExitStatus::Declined, "{}", refused.with_causes());
-    second.decide(&request, &by(), &plan.digest, Decision::Approved).await.unwrap();
+    assert_eq!(
+        refused.status(),
+        ExitStatus::Declined,
+        "{}",
+        refused.with_causes()
+    );
+    second
+        .decide(&request, &by(), &plan.digest, Decision::Approved)
+        .await
+        .unwrap();
     let tally = first.perform(&request, &by(), done).await.unwrap();
     assert_eq!((tally.done, tally.pending), (1, 0));
-    assert_eq!(first.perform(&request, &by(), done).await.unwrap_err().status(), ExitStatus::Conflict);
+    assert_eq!(
+        first
+            .perform(&request, &by(), done)
+            .await
+            .unwrap_err()
+            .status(),
+        ExitStatus::Conflict
+    );
     let items = "SELECT string_agg(named || ' ' || result, ',') FROM whizbang_operator.items";
     assert_eq!(db.scalar::<String>(items).await, "order 7 done");
 }
@@ -90,15 +121,29 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
     let (db, mut first, mut second) = two().await;
     let request = request();
     let plan = first.propose(&request).await.unwrap();
-    let begin = async |store: &mut Store| store.use_approval(&request, &by(), async |_| Ok(())).await;
-    assert_eq!(begin(&mut first).await.unwrap_err().status(), ExitStatus::Declined);
-    second.decide(&request, &by(), &plan.digest, Decision::Approved).await.unwrap();
+    let begin =
+        async |store: &mut Store| store.use_approval(&request, &by(), async |_| Ok(())).await;
+    assert_eq!(
+        begin(&mut first).await.unwrap_err().status(),
+        ExitStatus::Declined
+    );
+    second
+        .decide(&request, &by(), &plan.digest, Decision::Approved)
+        .await
+        .unwrap();
     begin(&mut first).await.unwrap();
-    assert_eq!(begin(&mut first).await.unwrap_err().status(), ExitStatus::Declined);
+    assert_eq!(
+        begin(&mut first).await.unwrap_err().status(),
+        ExitStatus::Declined
+    );
     // Doing it again needs a new approval.
-    second.decide(&request, &by(), &plan.digest, Decision::Approved).await.unwrap();
+    second
+        .decide(&request, &by(), &plan.digest, Decision::Approved)
+        .await
+        .unwrap();
     begin(&mut first).await.unwrap();
-    db.execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'").await;
+    db.execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
+        .await;
     assert_eq!(first.perform(&request, &by(), done).await.unwrap().done, 1);
 }
 
@@ -111,7 +156,10 @@ async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
         if needed {
             first.break_glass(&request, &by()).await.unwrap();
         }
-        first.use_approval(&request, &by(), async |_| Ok(())).await.unwrap();
+        first
+            .use_approval(&request, &by(), async |_| Ok(()))
+            .await
+            .unwrap();
         assert_eq!(first.perform(&request, &by(), done).await.unwrap().done, 1);
         db.execute("DELETE FROM whizbang_operator.policy").await;
     }

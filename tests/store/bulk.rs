@@ -60,10 +60,15 @@ async fn active_sessions_are_distinguished_from_idle_ones() {
     let server = Server::start(&spec).unwrap().stop_when_dropped();
     let mut ours = store(&server.url("postgres"));
     let day = Duration::from_secs(86_400);
-    let mut others_work =
-        async |lately| ours.read_bare(async |tx| instances::others_work(tx, lately).await).await.unwrap();
+    let mut others_work = async |lately| {
+        ours.read_bare(async |tx| instances::others_work(tx, lately).await)
+            .await
+            .unwrap()
+    };
     assert!(!others_work(day).await, "nobody but us is there");
-    let mut other = PgConnection::connect(&server.url("template1")).await.unwrap();
+    let mut other = PgConnection::connect(&server.url("template1"))
+        .await
+        .unwrap();
     other.execute("SELECT 1").await.unwrap();
     assert!(others_work(day).await);
     assert!(!others_work(Duration::ZERO).await, "it is only connected");

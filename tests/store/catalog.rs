@@ -40,8 +40,10 @@ fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
 
 /// The declared query whose name ends like this, such as `dead_letters::LIST`.
 pub fn query(name: &str) -> Query {
-    let found: Vec<Query> =
-        Query::all().into_iter().filter(|query| query.name.ends_with(&format!("::{name}"))).collect();
+    let found: Vec<Query> = Query::all()
+        .into_iter()
+        .filter(|query| query.name.ends_with(&format!("::{name}")))
+        .collect();
     assert_eq!(found.len(), 1, "{name}");
     found[0]
 }
@@ -60,10 +62,15 @@ fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
     }
-    let code: Vec<&str> =
-        text.lines().filter_map(|line| line.split("-- ").next()).filter(|line| line.trim() != "--").collect();
+    let code: Vec<&str> = text
+        .lines()
+        .filter_map(|line| line.split("-- ").next())
+        .filter(|line| line.trim() != "--")
+        .collect();
     let statements = code.join("\n");
-    let statements = statements.split(';').filter(|statement| !statement.trim().is_empty());
+    let statements = statements
+        .split(';')
+        .filter(|statement| !statement.trim().is_empty());
     statements.map(str::to_owned).collect()
 }
 
@@ -85,20 +92,40 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
 
 /// What whizbang finds in a database.
 pub async fn probed(db: &TestDatabase) -> Capabilities {
-    store(&db.url()).read(async |tx| Ok(tx.capabilities().clone())).await.unwrap()
+    store(&db.url())
+        .read(async |tx| Ok(tx.capabilities().clone()))
+        .await
+        .unwrap()
 }
 
 /// Prepares each query whose needs the database meets, in all of its forms. Returns those queries, or panics.
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
     let has = capabilities(db).await;
     let schema = probed(db).await;
-    let unmigrated = Capabilities { operator_schema: false, ..schema.clone() };
+    let unmigrated = Capabilities {
+        operator_schema: false,
+        ..schema.clone()
+    };
     let mut connection = db.connect().await;
-    let path = if db.era() == Era::B { format!("{SCHEMA}, public") } else { SCHEMA.to_owned() };
-    connection.execute(AssertSqlSafe(format!("SET search_path = pg_catalog, {path}"))).await.unwrap();
+    let path = if db.era() == Era::B {
+        format!("{SCHEMA}, public")
+    } else {
+        SCHEMA.to_owned()
+    };
+    connection
+        .execute(AssertSqlSafe(format!(
+            "SET search_path = pg_catalog, {path}"
+        )))
+        .await
+        .unwrap();
     let (mut prepared, mut wrong) = (BTreeSet::new(), Vec::new());
     for (query, table) in queries_on_tables() {
-        if !query.needs.iter().chain(&table).all(|need| has.contains(*need)) {
+        if !query
+            .needs
+            .iter()
+            .chain(&table)
+            .all(|need| has.contains(*need))
+        {
             continue;
         }
         prepared.insert((query.name, table));
@@ -113,7 +140,12 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
             }
         }
     }
-    assert!(wrong.is_empty(), "on era {}:\n{}", db.era().letter(), wrong.join("\n"));
+    assert!(
+        wrong.is_empty(),
+        "on era {}:\n{}",
+        db.era().letter(),
+        wrong.join("\n")
+    );
     prepared
 }
 
@@ -132,9 +164,16 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
         }
         prepared.extend(prepare_all(&db).await);
     }
-    let declared = queries_on_tables().into_iter().map(|(query, table)| (query.name, table));
-    let unreached: Vec<_> = declared.filter(|declared| !prepared.contains(declared)).collect();
-    assert!(unreached.is_empty(), "no era has what these need: {unreached:?}");
+    let declared = queries_on_tables()
+        .into_iter()
+        .map(|(query, table)| (query.name, table));
+    let unreached: Vec<_> = declared
+        .filter(|declared| !prepared.contains(declared))
+        .collect();
+    assert!(
+        unreached.is_empty(),
+        "no era has what these need: {unreached:?}"
+    );
 }
 
 /// The linker collects the queries, so check that it has lost none.
@@ -144,17 +183,33 @@ fn every_module_that_declares_queries_is_reached() {
     let declares = |file: &PathBuf| fs::read_to_string(file).unwrap().contains("\nqueries! {");
     let module = |file: PathBuf| {
         let path = file.strip_prefix(&root).unwrap().with_extension("");
-        format!("whizbang::{}", path.to_str().unwrap().trim_end_matches("/mod").replace('/', "::"))
+        format!(
+            "whizbang::{}",
+            path.to_str()
+                .unwrap()
+                .trim_end_matches("/mod")
+                .replace('/', "::")
+        )
     };
-    let declaring: BTreeSet<String> = files(&root, "rs").into_iter().filter(declares).map(module).collect();
-    let reached = Query::all().into_iter().map(|query| query.name.rsplit_once("::").unwrap().0.to_owned());
+    let declaring: BTreeSet<String> = files(&root, "rs")
+        .into_iter()
+        .filter(declares)
+        .map(module)
+        .collect();
+    let reached = Query::all()
+        .into_iter()
+        .map(|query| query.name.rsplit_once("::").unwrap().0.to_owned());
     assert_eq!(reached.collect::<BTreeSet<_>>(), declaring);
     assert!(declaring.len() > 30);
 }
 
 fn names_a_shape(sql: &str) -> bool {
-    let query =
-        Query { name: "", parts: Box::leak(Box::new([&*sql.to_owned().leak()])), needs: &[], tables: &[] };
+    let query = Query {
+        name: "",
+        parts: Box::leak(Box::new([&*sql.to_owned().leak()])),
+        needs: &[],
+        tables: &[],
+    };
     query.sql_for(&Capabilities::default(), None) != sql
 }
 
@@ -162,7 +217,9 @@ fn names_a_shape(sql: &str) -> bool {
 #[test]
 fn locking_statements_name_the_real_tables() {
     let locks = |query: &Query| {
-        ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"].iter().any(|lock| query.text().contains(lock))
+        ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"]
+            .iter()
+            .any(|lock| query.text().contains(lock))
     };
     let locking: Vec<Query> = Query::all().into_iter().filter(locks).collect();
     assert!(locking.len() > 5 && names_a_shape("SELECT FROM inbox_rows AS w FOR UPDATE"));
@@ -191,8 +248,16 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     ];
     for (row, tables) in rows {
         let id = db.insert(row).await;
-        let tables: Vec<&str> = tables.iter().copied().filter(|table| has.contains(*table)).collect();
-        let lock = query(if tables.len() > 1 { "rows::LOCK_INBOX" } else { "rows::LOCK" });
+        let tables: Vec<&str> = tables
+            .iter()
+            .copied()
+            .filter(|table| has.contains(*table))
+            .collect();
+        let lock = query(if tables.len() > 1 {
+            "rows::LOCK_INBOX"
+        } else {
+            "rows::LOCK"
+        });
         let lock = lock.sql_for(&probed(&db).await, Some(tables[0]));
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
@@ -208,7 +273,11 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
                 .fetch_all(&mut db.connect().await)
                 .await
                 .unwrap_err();
-            assert_eq!(refused.into_database_error().unwrap().code().unwrap(), "55P03", "{table}");
+            assert_eq!(
+                refused.into_database_error().unwrap().code().unwrap(),
+                "55P03",
+                "{table}"
+            );
         }
     }
 }
@@ -228,17 +297,35 @@ fn catalog(era: Era) -> Value {
     let file = fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path())
-        .find(|path| path.file_name().unwrap().to_str().unwrap().starts_with(&prefix));
+        .find(|path| {
+            path.file_name()
+                .unwrap()
+                .to_str()
+                .unwrap()
+                .starts_with(&prefix)
+        });
     serde_json::from_str(&fs::read_to_string(file.unwrap()).unwrap()).unwrap()
 }
 
 /// The catalog's tables, each with its qualified name in a test database.
 fn catalog_tables(era: Era) -> Vec<(String, Value)> {
     let named = |table: &Value| {
-        let schema = if table["schema"] == "public" { "public" } else { SCHEMA };
-        (format!("{schema}.{}", table["table"].as_str().unwrap()), table.clone())
+        let schema = if table["schema"] == "public" {
+            "public"
+        } else {
+            SCHEMA
+        };
+        (
+            format!("{schema}.{}", table["table"].as_str().unwrap()),
+            table.clone(),
+        )
     };
-    let tables: Vec<_> = catalog(era)["tables"].as_array().unwrap().iter().map(named).collect();
+    let tables: Vec<_> = catalog(era)["tables"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(named)
+        .collect();
     assert!(tables.len() > 20);
     tables
 }
@@ -248,7 +335,13 @@ async fn columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column>
         "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type, NOT a.attnotnull AS nullable
            FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped",
     );
-    found.bind(table).fetch_all(connection).await.unwrap().into_iter().collect()
+    found
+        .bind(table)
+        .fetch_all(connection)
+        .await
+        .unwrap()
+        .into_iter()
+        .collect()
 }
 
 fn catalog_columns(table: &Value) -> BTreeSet<Column> {
@@ -257,13 +350,22 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
         r#type: column["type"].as_str().unwrap().to_owned(),
         nullable: column["nullable"].as_bool().unwrap(),
     };
-    table["columns"].as_array().unwrap().iter().map(column).collect()
+    table["columns"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(column)
+        .collect()
 }
 
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
     let mut connection = db.connect().await;
     for (name, table) in catalog_tables(db.era()) {
-        assert_eq!(columns(&mut connection, &name).await, catalog_columns(&table), "{name}");
+        assert_eq!(
+            columns(&mut connection, &name).await,
+            catalog_columns(&table),
+            "{name}"
+        );
     }
 }
 
@@ -272,11 +374,17 @@ async fn era_e_has_only_columns_of_e_plus() {
     let db = TestDatabase::new(Era::E).await;
     let mut connection = db.connect().await;
     let typed = |columns: BTreeSet<Column>| -> BTreeSet<_> {
-        columns.into_iter().map(|column| (column.name, column.r#type)).collect()
+        columns
+            .into_iter()
+            .map(|column| (column.name, column.r#type))
+            .collect()
     };
     for (name, table) in catalog_tables(Era::E) {
         let found = typed(columns(&mut connection, &name).await);
-        assert!(found.is_subset(&typed(catalog_columns(&table))), "{name}: {found:?}");
+        assert!(
+            found.is_subset(&typed(catalog_columns(&table))),
+            "{name}: {found:?}"
+        );
     }
 }
 
@@ -289,15 +397,25 @@ async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
                 "SELECT ARRAY(SELECT tgname::text FROM pg_trigger WHERE tgrelid = '{name}'::regclass AND NOT tgisinternal)"
             ))
             .await;
-        assert_eq!(found.iter().map(String::as_str).collect::<BTreeSet<_>>(), expected, "{name}");
+        assert_eq!(
+            found.iter().map(String::as_str).collect::<BTreeSet<_>>(),
+            expected,
+            "{name}"
+        );
     }
 }
 
 /// The words of SQL or Rust code, ignoring comment lines.
 fn words(code: &str) -> impl Iterator<Item = String> {
-    let is_comment = |line: &&str| ["--", "//"].iter().any(|mark| line.trim_start().starts_with(mark));
+    let is_comment = |line: &&str| {
+        ["--", "//"]
+            .iter()
+            .any(|mark| line.trim_start().starts_with(mark))
+    };
     let lines = code.lines().filter(move |line| !is_comment(line));
-    lines.flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_')).map(str::to_owned)
+    lines
+        .flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_'))
+        .map(str::to_owned)
 }
 
 /// The words of src/store, and those of every function that they reach in this database.
@@ -327,7 +445,10 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
     let reached = reached_from_the_store(&db).await;
     let mut connection = db.connect().await;
     // The catalogs write row types with their schema.
-    connection.execute("SET search_path = pg_catalog").await.unwrap();
+    connection
+        .execute("SET search_path = pg_catalog")
+        .await
+        .unwrap();
     let catalog = catalog(db.era());
     let mut compared = 0;
     for (schema, functions) in catalog["functions"].as_object().unwrap() {
@@ -348,7 +469,11 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
             .fetch_all(&mut connection)
             .await
             .unwrap();
-            assert_eq!(found, [(text("arguments"), text("returns"))], "{schema}.{name}");
+            assert_eq!(
+                found,
+                [(text("arguments"), text("returns"))],
+                "{schema}.{name}"
+            );
         }
     }
     assert!(compared >= 3, "{compared}");

@@ -26,14 +26,24 @@ on_every_era_and_e!(always: rows_go_in_and_databases_are_apart);
 
 async fn rows_go_in_and_databases_are_apart(db: TestDatabase) {
     for table in WorkTable::ALL {
-        let id = db.insert(table.row().attempts(3).failed("boom").scheduled_in("5m")).await;
-        let found: i64 =
-            db.scalar(&format!("SELECT count(*) FROM {} WHERE {} = '{id}'", table.name(), table.key())).await;
+        let id = db
+            .insert(table.row().attempts(3).failed("boom").scheduled_in("5m"))
+            .await;
+        let found: i64 = db
+            .scalar(&format!(
+                "SELECT count(*) FROM {} WHERE {} = '{id}'",
+                table.name(),
+                table.key()
+            ))
+            .await;
         assert_eq!(found, 1);
         db.insert(table.dead_letter().stream(id)).await;
     }
     let other = TestDatabase::new(db.era()).await;
-    assert_eq!(other.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+    assert_eq!(
+        other.scalar::<i64>("SELECT count(*) FROM wh_outbox").await,
+        0
+    );
 }
 
 async fn every_kind_of_row_goes_in(db: TestDatabase) {
@@ -75,8 +85,17 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
     db.insert(DeadLetter::outbox()).await;
     let after = db.checksum_wh_tables().await;
-    let changed: Vec<_> = before.keys().filter(|table| before.get(*table) != after.get(*table)).collect();
-    assert_eq!(changed, [&format!("{}.wh_dead_letters", db.era().dead_letter_schema())]);
+    let changed: Vec<_> = before
+        .keys()
+        .filter(|table| before.get(*table) != after.get(*table))
+        .collect();
+    assert_eq!(
+        changed,
+        [&format!(
+            "{}.wh_dead_letters",
+            db.era().dead_letter_schema()
+        )]
+    );
 }
 
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
@@ -86,27 +105,46 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
         if table == WorkTable::Perspective {
             // From era E on an item comes back only while its event is stored.
             let event = "SELECT event_id FROM wh_perspective_events ORDER BY event_id DESC LIMIT 1";
-            db.insert(Row::stored_event(Uuid::now_v7(), 1).id(db.scalar(event).await)).await;
+            db.insert(Row::stored_event(Uuid::now_v7(), 1).id(db.scalar(event).await))
+                .await;
         }
         let ran = worker
-            .round(table, |id| if id == good { Step::Done } else { Step::Failed("boom".to_owned()) })
+            .round(table, |id| {
+                if id == good {
+                    Step::Done
+                } else {
+                    Step::Failed("boom".to_owned())
+                }
+            })
             .await;
-        assert!(ran.len() == 2 && ran.contains(&good) && ran.contains(&bad), "{table:?}: {ran:?}");
+        assert!(
+            ran.len() == 2 && ran.contains(&good) && ran.contains(&bad),
+            "{table:?}: {ran:?}"
+        );
         // The failure is scheduled for later.
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         assert!(!worker.complete(table, bad).await);
         // From era E on an outbox message comes back with its schedule; by then it has passed.
-        db.execute("UPDATE wh_outbox SET scheduled_for = now()").await;
-        worker.dead_letter(table, bad, Some("given up")).await.unwrap();
+        db.execute("UPDATE wh_outbox SET scheduled_for = now()")
+            .await;
+        worker
+            .dead_letter(table, bad, Some("given up"))
+            .await
+            .unwrap();
         let due = worker.recover_due(10).await;
         assert!(matches!(due[..], [(_, true)]), "{table:?}: {due:?}");
         assert_eq!(worker.claim(table).await, [bad]);
         assert!(worker.complete(table, bad).await);
 
         let spent = db.insert(table.row().attempts(11).failures(11)).await;
-        assert_eq!(worker.round(table, |_| Step::Done).await, Vec::<Uuid>::new());
+        assert_eq!(
+            worker.round(table, |_| Step::Done).await,
+            Vec::<Uuid>::new()
+        );
         let dead: bool = db
-            .scalar(&format!("SELECT recovered_at IS NULL FROM wh_dead_letters WHERE source_id = '{spent}'"))
+            .scalar(&format!(
+                "SELECT recovered_at IS NULL FROM wh_dead_letters WHERE source_id = '{spent}'"
+            ))
             .await;
         assert!(dead);
         db.execute("DELETE FROM wh_dead_letters").await;
@@ -130,7 +168,10 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
 #[tokio::test]
 async fn era_a_has_no_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
-    assert!(db.scalar::<bool>("SELECT to_regclass('wh_dead_letters') IS NULL").await);
+    assert!(
+        db.scalar::<bool>("SELECT to_regclass('wh_dead_letters') IS NULL")
+            .await
+    );
     db.insert(Row::outbox().attempts(12)).await;
 }
 
@@ -152,7 +193,10 @@ async fn a_private_server_comes_back_with_its_rows() {
     db.cluster().stop();
     assert!(connection.execute("SELECT 1").await.is_err());
     db.cluster().start_again();
-    assert_eq!(db.scalar::<Uuid>("SELECT message_id FROM wh_outbox").await, id);
+    assert_eq!(
+        db.scalar::<Uuid>("SELECT message_id FROM wh_outbox").await,
+        id
+    );
 }
 
 #[tokio::test]
@@ -161,9 +205,15 @@ async fn another_role_has_no_rights() {
     let (role, url) = db.create_role().await;
     let options = PgConnectOptions::from_str(&url).unwrap();
     let mut connection = PgConnection::connect_with(&options).await.unwrap();
-    assert!(connection.execute("SELECT FROM orders_svc.wh_outbox").await.is_err());
+    assert!(
+        connection
+            .execute("SELECT FROM orders_svc.wh_outbox")
+            .await
+            .is_err()
+    );
     drop(connection);
-    db.execute(&format!("GRANT USAGE ON SCHEMA orders_svc TO {role}")).await;
+    db.execute(&format!("GRANT USAGE ON SCHEMA orders_svc TO {role}"))
+        .await;
     drop(db);
     let other = TestDatabase::empty().await;
     let sql = format!("SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = '{role}')");
@@ -182,9 +232,15 @@ async fn the_pooler_gives_a_transaction_any_session() {
     let mut one = PgConnection::connect_with(&options).await.unwrap();
     let mut two = PgConnection::connect_with(&options).await.unwrap();
     one.execute("BEGIN").await.unwrap();
-    let first: i32 = sqlx::query_scalar("SELECT pg_backend_pid()").fetch_one(&mut one).await.unwrap();
+    let first: i32 = sqlx::query_scalar("SELECT pg_backend_pid()")
+        .fetch_one(&mut one)
+        .await
+        .unwrap();
     two.execute("BEGIN").await.unwrap();
-    let second: i32 = sqlx::query_scalar("SELECT pg_backend_pid()").fetch_one(&mut two).await.unwrap();
+    let second: i32 = sqlx::query_scalar("SELECT pg_backend_pid()")
+        .fetch_one(&mut two)
+        .await
+        .unwrap();
     assert_ne!(first, second);
     two.execute("COMMIT").await.unwrap();
     one.execute("COMMIT").await.unwrap();
@@ -204,7 +260,8 @@ async fn the_proxy_counts_what_follows_authentication() {
     assert_eq!((proxy.round_trips() - before, proxy.connections()), (3, 1));
 
     proxy.freeze();
-    let frozen = tokio::time::timeout(Duration::from_millis(100), connection.execute("SELECT 1")).await;
+    let frozen =
+        tokio::time::timeout(Duration::from_millis(100), connection.execute("SELECT 1")).await;
     assert!(frozen.is_err());
     proxy.thaw();
     proxy.cut();

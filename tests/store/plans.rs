@@ -59,14 +59,19 @@ async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String
         .fetch_all(&mut db.connect().await)
         .await
         .unwrap_or_else(|error| panic!("{error}: {sql}"));
-    rows.iter().map(|row| row.get::<String, _>(0)).collect::<Vec<_>>().join("\n")
+    rows.iter()
+        .map(|row| row.get::<String, _>(0))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 /// The parameters of the first page of blocked streams, where only what indexes find is looked for.
 fn first_page() -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(51_i64).unwrap();
-    arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
+    arguments
+        .add(None::<chrono::DateTime<chrono::Utc>>)
+        .unwrap();
     arguments.add(None::<String>).unwrap();
     arguments.add(None::<Uuid>).unwrap();
     arguments.add(None::<String>).unwrap();
@@ -90,8 +95,12 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments.add(least).unwrap();
     arguments.add(None::<i32>).unwrap();
     arguments.add(false).unwrap();
-    arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
-    arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
+    arguments
+        .add(None::<chrono::DateTime<chrono::Utc>>)
+        .unwrap();
+    arguments
+        .add(None::<chrono::DateTime<chrono::Utc>>)
+        .unwrap();
     arguments.add(None::<Json<serde_json::Value>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
     if work_rows {
@@ -111,13 +120,22 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
 
 async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
     fill(&db).await;
-    let inbox_index =
-        if db.era() >= Era::D { "idx_inbox_state_stuck_sentinel" } else { "idx_inbox_stuck_sentinel" };
+    let inbox_index = if db.era() >= Era::D {
+        "idx_inbox_state_stuck_sentinel"
+    } else {
+        "idx_inbox_stuck_sentinel"
+    };
     // By attempts; oldest; newest.
     for newest in [None, Some(false), Some(true)] {
-        let list = query(if newest.is_none() { "poison::LIST" } else { "poison::LIST_BY_TIME" });
+        let list = query(if newest.is_none() {
+            "poison::LIST"
+        } else {
+            "poison::LIST_BY_TIME"
+        });
         let mut arguments = filter(Some(10), true);
-        arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
+        arguments
+            .add(None::<chrono::DateTime<chrono::Utc>>)
+            .unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(51_i64).unwrap();
@@ -133,11 +151,17 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
         );
         // Unused sort keys must drop out, so that the index can provide the order by attempts.
         // A branch that the planner has emptied names no table in its sort key.
-        let sorts: Vec<&str> =
-            plan.lines().filter(|line| line.contains("Sort Key") && line.contains('.')).collect();
+        let sorts: Vec<&str> = plan
+            .lines()
+            .filter(|line| line.contains("Sort Key") && line.contains('.'))
+            .collect();
         assert!(newest.is_some() || sorts.len() >= 3, "{plan}");
         for sorted in sorts {
-            assert_eq!(sorted.contains("attempts"), newest.is_none(), "{newest:?}: {plan}");
+            assert_eq!(
+                sorted.contains("attempts"),
+                newest.is_none(),
+                "{newest:?}: {plan}"
+            );
             assert!(!sorted.contains("CASE"), "{newest:?}: {plan}");
         }
     }
@@ -150,9 +174,14 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
     }
 }
 
-async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(db: TestDatabase) {
+async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(
+    db: TestDatabase,
+) {
     let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(None, true)).await;
-    assert!(!plan.contains("event_store") && !plan.contains("event_body"), "{plan}");
+    assert!(
+        !plan.contains("event_store") && !plan.contains("event_body"),
+        "{plan}"
+    );
 }
 
 async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
@@ -162,18 +191,32 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
         arguments.add(vec![Uuid::max()]).unwrap();
         arguments
     };
-    for name in ["other_ids::MESSAGES", "rows::IN_SEVERAL_TABLES", "dead_letters::BACK_IN_WORK"] {
+    for name in [
+        "other_ids::MESSAGES",
+        "rows::IN_SEVERAL_TABLES",
+        "dead_letters::BACK_IN_WORK",
+    ] {
         let on_shapes = query(name);
         let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
         assert_ne!(on_shapes.text(), text);
-        let on_the_table = Query { parts: Box::leak(Box::new([&*text.leak()])), ..on_shapes };
+        let on_the_table = Query {
+            parts: Box::leak(Box::new([&*text.leak()])),
+            ..on_shapes
+        };
         // Aliases and costs may differ, so compare which relation each scan reads, and how.
         let scans = |plan: String| -> Vec<String> {
-            let scans = plan.lines().filter_map(|line| line.split_once("Scan ")?.1.split_once("  (cost"));
-            scans.map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned()).collect()
+            let scans = plan
+                .lines()
+                .filter_map(|line| line.split_once("Scan ")?.1.split_once("  (cost"));
+            scans
+                .map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned())
+                .collect()
         };
         let expected = scans(plan(&db, on_the_table, ids()).await);
-        assert!(expected.iter().any(|scan| scan.contains("wh_inbox")), "{expected:?}");
+        assert!(
+            expected.iter().any(|scan| scan.contains("wh_inbox")),
+            "{expected:?}"
+        );
         assert_eq!(scans(plan(&db, on_shapes, ids()).await), expected, "{name}");
     }
 }
@@ -190,7 +233,9 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 
     for is_newest_first in [true, false] {
         let mut arguments = filter(None, false);
-        arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
+        arguments
+            .add(None::<chrono::DateTime<chrono::Utc>>)
+            .unwrap();
         arguments.add(None::<Uuid>).unwrap();
         arguments.add(false).unwrap();
         arguments.add(51_i64).unwrap();
@@ -200,8 +245,15 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 
         let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
 
-        assert_eq!(plan.matches("Seq Scan on wh_dead_letters d").count(), 1, "{plan}");
-        assert!(plan.contains("Index Scan using wh_dead_letters_pkey"), "{plan}");
+        assert_eq!(
+            plan.matches("Seq Scan on wh_dead_letters d").count(),
+            1,
+            "{plan}"
+        );
+        assert!(
+            plan.contains("Index Scan using wh_dead_letters_pkey"),
+            "{plan}"
+        );
     }
 }
 
@@ -209,7 +261,9 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     fill(&db).await;
     let mut arguments = filter(None, true);
     arguments.add("reason").unwrap();
-    arguments.add(Vec::<chrono::DateTime<chrono::Utc>>::new()).unwrap();
+    arguments
+        .add(Vec::<chrono::DateTime<chrono::Utc>>::new())
+        .unwrap();
     arguments.add(false).unwrap();
     arguments.add(4_000).unwrap();
     let plan = plan(&db, query("poison::HISTOGRAM"), arguments).await;
@@ -262,7 +316,9 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         empty = if db.era() == Era::B { ", '{}', '{}'" } else { "" },
     ))
     .await;
-    let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
+    let operation: Uuid = db
+        .scalar("SELECT operation_id FROM whizbang_operator.operations")
+        .await;
     let ids: Vec<Uuid> = db
         .scalar(&format!(
             "SELECT array_agg(dead_letter_id) FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
@@ -303,12 +359,16 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     claim.add(i32::MAX).unwrap();
     asked.push((sql("CLAIM"), claim));
     let mut take_out = of_operation();
-    take_out.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
+    take_out
+        .add((10_000..10_500).collect::<Vec<i32>>())
+        .unwrap();
     take_out.add(10_000).unwrap();
     take_out.add(10_499).unwrap();
     asked.push((sql("TAKE_OUT"), take_out));
     let mut unreserve = of_operation();
-    unreserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
+    unreserve
+        .add((10_000..10_500).collect::<Vec<i32>>())
+        .unwrap();
     unreserve.add(i64::MAX).unwrap();
     asked.push((sql("UNRESERVE"), unreserve));
     let mut to_reserve = of_operation();
@@ -325,12 +385,21 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     asked.push((sql("RESERVE"), reserve));
     let mut reserved = PgArguments::default();
     reserved.add(ids[..500].to_vec()).unwrap();
-    reserved.add(vec![Json(serde_json::json!({"notes_since": "reserved"})); 500]).unwrap();
+    reserved
+        .add(vec![
+            Json(serde_json::json!({"notes_since": "reserved"}));
+            500
+        ])
+        .unwrap();
     asked.push((sql_on("GIVEN_BACK", "wh_dead_letters"), reserved));
     for table in ["wh_outbox", "wh_dead_letters"] {
         let mut arguments = of_operation();
-        arguments.add((10_000..10_050).collect::<Vec<i32>>()).unwrap();
-        arguments.add(vec![Json(serde_json::json!({})); 50]).unwrap();
+        arguments
+            .add((10_000..10_050).collect::<Vec<i32>>())
+            .unwrap();
+        arguments
+            .add(vec![Json(serde_json::json!({})); 50])
+            .unwrap();
         asked.push((sql_on("UPDATE_RECORDED", table), arguments));
     }
     asked.push((sql_on("rows::REMOVE", "wh_inbox"), with_ids()));
@@ -345,11 +414,22 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     for (sql, arguments) in asked {
         let plan = explain(&db, &sql, arguments).await;
         let scans = plan.lines().filter(|line| {
-            ["items", "members", "wh_dead_letters", "wh_event_store", "wh_inbox", "wh_outbox"]
-                .iter()
-                .any(|table| line.contains(&format!("Seq Scan on {table}")))
+            [
+                "items",
+                "members",
+                "wh_dead_letters",
+                "wh_event_store",
+                "wh_inbox",
+                "wh_outbox",
+            ]
+            .iter()
+            .any(|table| line.contains(&format!("Seq Scan on {table}")))
         });
-        assert_eq!(scans.collect::<Vec<_>>(), Vec::<&str>::new(), "{sql}\n{plan}");
+        assert_eq!(
+            scans.collect::<Vec<_>>(),
+            Vec::<&str>::new(),
+            "{sql}\n{plan}"
+        );
         let all_members = format!("Index Cond: (operation_id = '{operation}'::uuid)");
         assert!(!plan.contains(&all_members), "{sql}\n{plan}");
     }

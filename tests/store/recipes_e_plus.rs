@@ -22,7 +22,11 @@ impl Scene {
     async fn new() -> Self {
         let db = TestDatabase::new(Era::EPlus).await;
         let worker = Worker::start(&db).await;
-        Self { db, worker, stream: Uuid::now_v7() }
+        Self {
+            db,
+            worker,
+            stream: Uuid::now_v7(),
+        }
     }
 
     async fn add(&self, row: Row) -> Uuid {
@@ -30,11 +34,18 @@ impl Scene {
     }
 
     async fn event(&self, version: i32) -> Uuid {
-        self.db.insert(Row::stored_event(self.stream, version)).await
+        self.db
+            .insert(Row::stored_event(self.stream, version))
+            .await
     }
 
     async fn item(&self, perspective: &str, event: Uuid) -> Uuid {
-        self.add(Row::perspective_event().perspective(perspective).event(event)).await
+        self.add(
+            Row::perspective_event()
+                .perspective(perspective)
+                .event(event),
+        )
+        .await
     }
 
     /// The rows of a query, as an array of arrays.
@@ -52,27 +63,42 @@ impl Scene {
             "HandlerName": "PlacedHandler", "Envelope": {"p": {}}, "IsEvent": true,
         });
         let message = format!("jsonb_build_array('{event}'::jsonb || '{fields}')");
-        let sql =
-            format!("SELECT message_id FROM store_{queue}_messages({message}, NULL, NULL, now(), 10000)");
+        let sql = format!(
+            "SELECT message_id FROM store_{queue}_messages({message}, NULL, NULL, now(), 10000)"
+        );
         self.db.scalar(&sql).await
     }
 
     async fn store_item(&self, perspective: &str, event: Uuid) {
-        let items = json!([{"StreamId": self.stream, "PerspectiveName": perspective, "EventId": event}]);
-        self.db.execute(&format!("SELECT store_perspective_events('{items}', NULL, NULL, now())")).await;
+        let items =
+            json!([{"StreamId": self.stream, "PerspectiveName": perspective, "EventId": event}]);
+        self.db
+            .execute(&format!(
+                "SELECT store_perspective_events('{items}', NULL, NULL, now())"
+            ))
+            .await;
     }
 
     async fn complete_item(&self, item: Uuid) {
         let report = json!([{"EventWorkId": item}]);
-        self.db.execute(&format!("SELECT process_perspective_event_completions('{report}', now())")).await;
+        self.db
+            .execute(&format!(
+                "SELECT process_perspective_event_completions('{report}', now())"
+            ))
+            .await;
     }
 
     async fn dead_letter(&mut self, table: WorkTable, id: Uuid) -> Uuid {
-        self.worker.dead_letter(table, id, Some("boom")).await.unwrap()
+        self.worker
+            .dead_letter(table, id, Some("boom"))
+            .await
+            .unwrap()
     }
 
     async fn recover(&self, letter: Uuid) -> bool {
-        self.db.scalar(&format!("SELECT recover_dead_letter('{letter}')")).await
+        self.db
+            .scalar(&format!("SELECT recover_dead_letter('{letter}')"))
+            .await
     }
 
     /// The reason, state and disposition of each dead letter of a message, oldest first.
@@ -108,7 +134,11 @@ impl Scene {
 async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
     let scene = Scene::new().await;
     let event = scene.event(2).await;
-    for (perspective, event) in [(COLLECTIVE, event), ("P", event), (COLLECTIVE, Uuid::now_v7())] {
+    for (perspective, event) in [
+        (COLLECTIVE, event),
+        ("P", event),
+        (COLLECTIVE, Uuid::now_v7()),
+    ] {
         scene.item(perspective, event).await;
     }
     let versions = "SELECT stream_version FROM wh_perspective_events ORDER BY event_work_id";
@@ -116,7 +146,10 @@ async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
 
     for status in [2, 34] {
         let cursor = Row::cursor(Uuid::now_v7(), None).status(status);
-        scene.db.insert(cursor.column("rewind_trigger_event_id", json!(event))).await;
+        scene
+            .db
+            .insert(cursor.column("rewind_trigger_event_id", json!(event)))
+            .await;
     }
     let triggers = "SELECT rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY status";
     assert_eq!(scene.rows(triggers).await, json!([[null], [event]]));
@@ -162,9 +195,15 @@ async fn completion_clears_the_marks_and_any_insert_sets_them() {
     assert_eq!(scene.progress().await, abandoned());
     scene.complete_item(item).await;
     assert_eq!(scene.progress().await, resumable());
-    scene.db.execute("CREATE TABLE saved AS TABLE wh_dead_letters; DELETE FROM wh_dead_letters").await;
+    scene
+        .db
+        .execute("CREATE TABLE saved AS TABLE wh_dead_letters; DELETE FROM wh_dead_letters")
+        .await;
     assert_eq!(scene.progress().await, resumable());
-    scene.db.execute("INSERT INTO wh_dead_letters TABLE saved").await;
+    scene
+        .db
+        .execute("INSERT INTO wh_dead_letters TABLE saved")
+        .await;
     assert_eq!(scene.progress().await, abandoned());
 }
 
@@ -172,11 +211,22 @@ async fn completion_clears_the_marks_and_any_insert_sets_them() {
 #[tokio::test]
 async fn discarding_clears_the_marks_but_giving_up_does_not() {
     let (scene, _, letter) = abandon().await;
-    for function in ["mark_dead_letter_holding", "mark_dead_letter_permanently_failed"] {
-        scene.db.execute(&format!("SELECT {function}('{letter}')")).await;
+    for function in [
+        "mark_dead_letter_holding",
+        "mark_dead_letter_permanently_failed",
+    ] {
+        scene
+            .db
+            .execute(&format!("SELECT {function}('{letter}')"))
+            .await;
         assert_eq!(scene.progress().await, abandoned());
     }
-    scene.db.execute(&format!("SELECT mark_dead_letter_discarded('{letter}', 'obsolete')")).await;
+    scene
+        .db
+        .execute(&format!(
+            "SELECT mark_dead_letter_discarded('{letter}', 'obsolete')"
+        ))
+        .await;
     assert_eq!(scene.progress().await, resumable());
 }
 
@@ -185,15 +235,21 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
 async fn an_item_is_late_by_version() {
     let scene = Scene::new().await;
     // The ids run against the versions.
-    let (third, second, first) = (scene.event(3).await, scene.event(2).await, scene.event(1).await);
+    let (third, second, first) = (
+        scene.event(3).await,
+        scene.event(2).await,
+        scene.event(1).await,
+    );
     for (perspective, applied) in [("P", third), ("Q", first)] {
-        scene.db.insert(Row::cursor(scene.stream, Some(applied)).perspective(perspective)).await;
+        scene
+            .db
+            .insert(Row::cursor(scene.stream, Some(applied)).perspective(perspective))
+            .await;
     }
     for (perspective, event) in [("P", first), ("P", second), ("Q", second)] {
         scene.store_item(perspective, event).await;
     }
-    let cursors =
-        "SELECT status, rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY perspective_name";
+    let cursors = "SELECT status, rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY perspective_name";
     assert_eq!(scene.rows(cursors).await, json!([[34, first], [2, null]]));
 }
 
@@ -204,16 +260,25 @@ async fn a_sealed_stream_refuses_only_events() {
     let first = scene.store("outbox", json!({})).await;
     let terminal = scene.store("outbox", json!({"Flags": 64})).await;
     let refused = scene.store("outbox", json!({})).await;
-    assert_eq!(scene.rows("SELECT state FROM wh_stream_lifecycle").await, json!([["Sealed"]]));
+    assert_eq!(
+        scene.rows("SELECT state FROM wh_stream_lifecycle").await,
+        json!([["Sealed"]])
+    );
     let events = "SELECT event_id FROM wh_event_store ORDER BY version";
     assert_eq!(scene.rows(events).await, json!([[first], [terminal]]));
     assert_eq!(scene.letters(refused).await, json!([[25, 0, 0]]));
-    let generation: String = scene.db.scalar("SELECT generation FROM wh_dead_letters").await;
+    let generation: String = scene
+        .db
+        .scalar("SELECT generation FROM wh_dead_letters")
+        .await;
     assert_eq!(generation, "whizbang/event-store-copy");
 
     let letter = scene.dead_letter(WorkTable::Outbox, first).await;
     assert!(scene.recover(letter).await);
-    assert_eq!(scene.rows("SELECT message_id FROM wh_outbox").await, json!([[terminal]]));
+    assert_eq!(
+        scene.rows("SELECT message_id FROM wh_outbox").await,
+        json!([[terminal]])
+    );
     assert_eq!(scene.letters(first).await, json!([[5, 2, 2], [25, 0, 0]]));
 
     let command = scene.store("outbox", json!({"IsEvent": false})).await;
@@ -230,13 +295,18 @@ async fn a_sealed_stream_refuses_only_events() {
 async fn an_archived_stream_refuses_events_or_requests_a_restore() {
     let scene = Scene::new().await;
     scene.store("outbox", json!({})).await;
-    scene.db.execute("UPDATE wh_stream_lifecycle SET state = 'Archived'").await;
+    scene
+        .db
+        .execute("UPDATE wh_stream_lifecycle SET state = 'Archived'")
+        .await;
     let requests = "SELECT state FROM wh_archive_restore_requests";
     let refused = scene.store("outbox", json!({})).await;
-    assert_eq!((scene.letters(refused).await, scene.rows(requests).await), (json!([[26, 0, 0]]), json!([])));
+    assert_eq!(
+        (scene.letters(refused).await, scene.rows(requests).await),
+        (json!([[26, 0, 0]]), json!([]))
+    );
 
-    let policy =
-        "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' FROM wh_stream_lifecycle";
+    let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' FROM wh_stream_lifecycle";
     scene.db.execute(policy).await;
     let waiting = scene.store("outbox", json!({})).await;
     assert_eq!(scene.letters(waiting).await, json!([[27, 2, 2]]));
@@ -247,7 +317,10 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
 #[tokio::test]
 async fn a_purge_marker_stops_only_repair_copies() {
     let mut scene = Scene::new().await;
-    let marker = format!("INSERT INTO wh_stream_purge_markers VALUES ('{}', '*')", scene.stream);
+    let marker = format!(
+        "INSERT INTO wh_stream_purge_markers VALUES ('{}', '*')",
+        scene.stream
+    );
     scene.db.execute(&marker).await;
     let item = scene.item("P", Uuid::now_v7()).await;
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
@@ -257,15 +330,30 @@ async fn a_purge_marker_stops_only_repair_copies() {
     let sent = scene.add(Row::outbox()).await;
     let letter = scene.dead_letter(WorkTable::Outbox, sent).await;
     assert!(scene.recover(letter).await);
-    assert_eq!(scene.rows("SELECT event_id, version FROM wh_event_store").await, json!([[sent, 1]]));
+    assert_eq!(
+        scene
+            .rows("SELECT event_id, version FROM wh_event_store")
+            .await,
+        json!([[sent, 1]])
+    );
 
     let received = scene.add(Row::inbox()).await;
     let letter = scene.dead_letter(WorkTable::Inbox, received).await;
-    scene.store("inbox", json!({"MessageId": received, "RecoveredFromDeadLetterId": letter})).await;
+    scene
+        .store(
+            "inbox",
+            json!({"MessageId": received, "RecoveredFromDeadLetterId": letter}),
+        )
+        .await;
     assert_eq!(scene.inbox_state(received).await, json!([1, false, null]));
 
-    let copy = scene.store("inbox", json!({"RestoreIfMissing": true})).await;
-    assert_eq!(scene.inbox_state(copy).await, json!([5, true, "repair refused"]));
+    let copy = scene
+        .store("inbox", json!({"RestoreIfMissing": true}))
+        .await;
+    assert_eq!(
+        scene.inbox_state(copy).await,
+        json!([5, true, "repair refused"])
+    );
 }
 
 /// Recipe 46.
@@ -276,17 +364,24 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
     scene.store("outbox", keyed(5)).await;
     let keys = "SELECT supersede_key, supersede_group FROM wh_event_store";
     assert_eq!(scene.rows(keys).await, json!([["k", "g"]]));
-    scene.db.execute("UPDATE wh_event_store SET origin_commit_sequence = 5").await;
+    scene
+        .db
+        .execute("UPDATE wh_event_store SET origin_commit_sequence = 5")
+        .await;
 
     let older = scene.store("inbox", keyed(2)).await;
-    assert_eq!(scene.inbox_state(older).await, json!([5, true, "repair satisfied"]));
+    assert_eq!(
+        scene.inbox_state(older).await,
+        json!([5, true, "repair satisfied"])
+    );
     let newer = scene.store("inbox", keyed(6)).await;
     assert_eq!(scene.inbox_state(newer).await, json!([1, false, null]));
 
     let failed = scene.add(Row::inbox()).await;
     let mut recovery = keyed(1);
     recovery["MessageId"] = json!(failed);
-    recovery["RecoveredFromDeadLetterId"] = json!(scene.dead_letter(WorkTable::Inbox, failed).await);
+    recovery["RecoveredFromDeadLetterId"] =
+        json!(scene.dead_letter(WorkTable::Inbox, failed).await);
     scene.store("inbox", recovery).await;
     assert_eq!(scene.inbox_state(failed).await, json!([1, false, null]));
 }
@@ -296,13 +391,22 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
 async fn handled_events_are_recorded_but_can_be_recovered() {
     let mut scene = Scene::new().await;
     let v4: Uuid = scene.db.scalar("SELECT gen_random_uuid()").await;
-    let messages =
-        [(json!({}), 2), (json!({"IsEvent": false}), 2), (json!({"MessageId": v4}), 2), (json!({}), 4)];
+    let messages = [
+        (json!({}), 2),
+        (json!({"IsEvent": false}), 2),
+        (json!({"MessageId": v4}), 2),
+        (json!({}), 4),
+    ];
     let mut ids = Vec::new();
     for (fields, status) in messages {
         let id = scene.store("inbox", fields).await;
         let report = json!([{"MessageId": id, "Status": status}]);
-        scene.db.execute(&format!("SELECT process_inbox_completions('{report}', now())")).await;
+        scene
+            .db
+            .execute(&format!(
+                "SELECT process_inbox_completions('{report}', now())"
+            ))
+            .await;
         ids.push(id.to_string());
     }
     let lookup = format!(
@@ -328,7 +432,12 @@ async fn applied_items_are_recorded_for_an_hour() {
             .await;
         let event = scene.event(version).await;
         scene.complete_item(scene.item("P", event).await).await;
-        assert_eq!(scene.rows("SELECT event_id FROM wh_perspective_applied").await, json!([[event]]));
+        assert_eq!(
+            scene
+                .rows("SELECT event_id FROM wh_perspective_applied")
+                .await,
+            json!([[event]])
+        );
     }
 }
 
@@ -336,10 +445,15 @@ async fn applied_items_are_recorded_for_an_hour() {
 #[tokio::test]
 async fn recovery_accepts_messages_that_can_never_run() {
     let mut scene = Scene::new().await;
-    let ephemeral = scene.db.insert(Row::stored_event(scene.stream, 1).column("flags", 8)).await;
+    let ephemeral = scene
+        .db
+        .insert(Row::stored_event(scene.stream, 1).column("flags", 8))
+        .await;
     scene.db.execute("DELETE FROM wh_event_body").await;
     let item = scene.item("P", ephemeral).await;
-    let v4 = scene.add(Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await)).await;
+    let v4 = scene
+        .add(Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await))
+        .await;
     for (table, id) in [(WorkTable::Perspective, item), (WorkTable::Outbox, v4)] {
         let letter = scene.dead_letter(table, id).await;
         assert!(scene.recover(letter).await);
@@ -374,11 +488,16 @@ async fn stage_and_phase_decide_whether_an_instance_works() {
         ("80, 'Stopping'", false, true),
         ("90, 'Stopped'", false, false),
     ] {
-        let enter = format!("UPDATE wh_service_instances SET (startup_stage, lifecycle_phase) = ({state})");
+        let enter =
+            format!("UPDATE wh_service_instances SET (startup_stage, lifecycle_phase) = ({state})");
         scene.db.execute(&enter).await;
         let answers = "SELECT eligible_for_work, wh_instance_may_claim(i)
                          FROM wh_service_instances i JOIN wh_instance_startup_stages() USING (instance_id)";
-        assert_eq!(scene.rows(answers).await, json!([[eligible, may_claim]]), "{state}");
+        assert_eq!(
+            scene.rows(answers).await,
+            json!([[eligible, may_claim]]),
+            "{state}"
+        );
     }
 }
 
@@ -398,7 +517,10 @@ async fn only_the_owner_of_an_active_partition_claims() {
             scene.db.execute(change).await;
             assert!(scene.worker.claim(table).await.is_empty(), "{change}");
         }
-        scene.db.execute("UPDATE wh_partition_ownership SET state = 'active'").await;
+        scene
+            .db
+            .execute("UPDATE wh_partition_ownership SET state = 'active'")
+            .await;
         assert_eq!(scene.worker.claim(table).await, [row]);
     }
 }
@@ -407,10 +529,22 @@ async fn only_the_owner_of_an_active_partition_claims() {
 #[tokio::test]
 async fn an_expired_map_is_valid_while_its_members_are_alive() {
     let scene = Scene::new().await;
-    let (live, gone) = (scene.worker.instance(), scene.db.insert(Row::gone_instance()).await);
-    let is_valid = async || scene.db.scalar::<bool>("SELECT wh_partition_map_is_valid()").await;
+    let (live, gone) = (
+        scene.worker.instance(),
+        scene.db.insert(Row::gone_instance()).await,
+    );
+    let is_valid = async || {
+        scene
+            .db
+            .scalar::<bool>("SELECT wh_partition_map_is_valid()")
+            .await
+    };
     assert!(!is_valid().await);
-    for (lease, member, valid) in [("1h", gone, true), ("-1h", live, true), ("-1h", gone, false)] {
+    for (lease, member, valid) in [
+        ("1h", gone, true),
+        ("-1h", live, true),
+        ("-1h", gone, false),
+    ] {
         let publish = format!(
             "DELETE FROM wh_published_partition_assignment;
              INSERT INTO wh_published_partition_assignment
@@ -435,7 +569,10 @@ async fn the_progress_window_keeps_a_role_after_its_lease() {
     scene.db.execute(&elect).await;
     let is_held = format!("SELECT wh_role_is_held('maintainer', '{holder}', 3)");
     assert!(scene.db.scalar::<bool>(&is_held).await);
-    scene.db.execute("UPDATE wh_role_assignments SET progress_window = NULL").await;
+    scene
+        .db
+        .execute("UPDATE wh_role_assignments SET progress_window = NULL")
+        .await;
     assert!(!scene.db.scalar::<bool>(&is_held).await);
 }
 
@@ -443,11 +580,14 @@ async fn the_progress_window_keeps_a_role_after_its_lease() {
 #[tokio::test]
 async fn an_active_schedule_is_overdue_after_a_minute() {
     let scene = Scene::new().await;
-    let due = |when: &str, status: i32| Row::schedule(0).status(status).column("next_fire_at", time(when));
+    let due = |when: &str, status: i32| {
+        Row::schedule(0)
+            .status(status)
+            .column("next_fire_at", time(when))
+    };
     let overdue = scene.db.insert(due("-2m", 0)).await;
     scene.db.insert(due("-2m", 1)).await;
     scene.db.insert(due("-30s", 0)).await;
-    let rule =
-        "SELECT schedule_id FROM wh_schedules WHERE status = 0 AND next_fire_at < now() - interval '60s'";
+    let rule = "SELECT schedule_id FROM wh_schedules WHERE status = 0 AND next_fire_at < now() - interval '60s'";
     assert_eq!(scene.rows(rule).await, json!([[overdue]]));
 }

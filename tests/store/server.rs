@@ -29,7 +29,10 @@ fn starts_answers_is_found_again_and_stops() {
             .unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), "7\n", "{output:?}");
     }
-    assert_eq!(Server::start(&spec).unwrap_err().status(), ExitStatus::Conflict);
+    assert_eq!(
+        Server::start(&spec).unwrap_err().status(),
+        ExitStatus::Conflict
+    );
     let mut found = Server::attach(folder.path()).unwrap().unwrap();
     assert_eq!((found.pid(), found.port()), (server.pid(), server.port()));
     found.stop(Duration::from_secs(20)).unwrap();
@@ -53,15 +56,29 @@ fn starts_again_after_a_crash() {
         .args([&crashed.url("postgres"), "-XAtc", checkpointer])
         .output()
         .unwrap();
-    let checkpointer = Pid::from_raw(String::from_utf8(answer.stdout).unwrap().trim().parse().unwrap());
+    let checkpointer = Pid::from_raw(
+        String::from_utf8(answer.stdout)
+            .unwrap()
+            .trim()
+            .parse()
+            .unwrap(),
+    );
     // One of its processes notices the crash late, and uses its memory until then.
     kill(checkpointer, Signal::SIGSTOP).unwrap();
-    kill(Pid::from_raw(i32::try_from(crashed.pid()).unwrap()), Signal::SIGKILL).unwrap();
+    kill(
+        Pid::from_raw(i32::try_from(crashed.pid()).unwrap()),
+        Signal::SIGKILL,
+    )
+    .unwrap();
     let log = crashed.log();
     drop(crashed);
     assert_eq!(status(folder.path()), Status::Stopped);
     let server = std::thread::spawn(move || Server::start(&spec));
-    while !server.is_finished() && !std::fs::read_to_string(&log).unwrap().contains("still in use") {
+    while !server.is_finished()
+        && !std::fs::read_to_string(&log)
+            .unwrap()
+            .contains("still in use")
+    {
         std::thread::sleep(Duration::from_millis(5));
     }
     kill(checkpointer, Signal::SIGCONT).unwrap();

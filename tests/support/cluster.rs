@@ -50,8 +50,18 @@ impl Cluster {
         // The same port after a restart.
         spec.listen = Listen::SocketAndTcp(server.port());
         let (lock, heartbeat) = (folder.path().join("lock"), folder.path().join("heartbeat"));
-        let place = Place::Private(Private { server: Mutex::new(server), spec, _folder: folder });
-        Arc::new(Self { key: "private".to_owned(), lock, heartbeat, place, templates: Default::default() })
+        let place = Place::Private(Private {
+            server: Mutex::new(server),
+            spec,
+            _folder: folder,
+        });
+        Arc::new(Self {
+            key: "private".to_owned(),
+            lock,
+            heartbeat,
+            place,
+            templates: Default::default(),
+        })
     }
 
     fn open() -> Self {
@@ -62,7 +72,13 @@ impl Cluster {
         if let Ok(url) = std::env::var("TEST_DATABASE_URL") {
             let heartbeat = folder.with_extension("heartbeat");
             let place = Place::Given(Url::parse(&url).unwrap());
-            return Self { key, lock, heartbeat, place, templates: Default::default() };
+            return Self {
+                key,
+                lock,
+                heartbeat,
+                place,
+                templates: Default::default(),
+            };
         }
         need_programs();
         let _turn = locked(&lock);
@@ -71,8 +87,16 @@ impl Cluster {
             // Touch the heartbeat before looking for a running server, so that the watchdog does not stop it.
             File::create(&heartbeat).unwrap();
         }
-        let server = Server::attach(&folder).unwrap().unwrap_or_else(|| start(&folder, &heartbeat));
-        Self { key, lock, heartbeat, place: Place::Shared(server), templates: Default::default() }
+        let server = Server::attach(&folder)
+            .unwrap()
+            .unwrap_or_else(|| start(&folder, &heartbeat));
+        Self {
+            key,
+            lock,
+            heartbeat,
+            place: Place::Shared(server),
+            templates: Default::default(),
+        }
     }
 
     /// Digest of everything that a template is made of.
@@ -98,7 +122,8 @@ impl Cluster {
 
     /// The URL of a database. Our own server is reached over its Unix socket.
     pub fn url(&self, database: &str) -> String {
-        self.ask(|server| server.url(database)).unwrap_or_else(|url| with_database(url, database))
+        self.ask(|server| server.url(database))
+            .unwrap_or_else(|url| with_database(url, database))
     }
 
     pub fn tcp_url(&self, database: &str) -> String {
@@ -107,17 +132,24 @@ impl Cluster {
     }
 
     pub fn psql(&self) -> PathBuf {
-        self.ask(Server::psql).unwrap_or_else(|_| PathBuf::from("psql"))
+        self.ask(Server::psql)
+            .unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
     /// Socket folder and port of our own server, or `None` for an external one.
     pub fn address(&self) -> Option<(PathBuf, u16)> {
-        self.ask(|server| (server.socket_dir().to_path_buf(), server.port())).ok()
+        self.ask(|server| (server.socket_dir().to_path_buf(), server.port()))
+            .ok()
     }
 
     /// Stops a private server.
     pub fn stop(&self) {
-        self.as_private().server.lock().unwrap().stop(Duration::from_secs(10)).unwrap();
+        self.as_private()
+            .server
+            .lock()
+            .unwrap()
+            .stop(Duration::from_secs(10))
+            .unwrap();
     }
 
     /// Restarts a private server as a standby that has lost its primary.
@@ -134,7 +166,9 @@ impl Cluster {
     }
 
     fn as_private(&self) -> &Private {
-        let Place::Private(private) = &self.place else { panic!("other tests use this server") };
+        let Place::Private(private) = &self.place else {
+            panic!("other tests use this server")
+        };
         private
     }
 
@@ -149,7 +183,10 @@ impl Cluster {
 
 /// Ensures that PostgreSQL is installed. Almost every test needs it, so the first to miss it prints the fix and ends the
 /// run.
-#[expect(clippy::exit, reason = "a panic would end one test, and the next would say the same")]
+#[expect(
+    clippy::exit,
+    reason = "a panic would end one test, and the next would say the same"
+)]
 pub fn need_programs() {
     static SEEN_TO: OnceLock<()> = OnceLock::new();
     SEEN_TO.get_or_init(|| {
@@ -171,7 +208,10 @@ pub fn installed<T>(packages: &[Package], look: impl Fn() -> Result<Option<T>>) 
 fn agree(installation: &Installation) -> Result<bool> {
     let allowed = packages::allowed_beforehand();
     if allowed {
-        let _ = writeln!(std::io::stderr(), "\ninstalling what the tests need: {installation}");
+        let _ = writeln!(
+            std::io::stderr(),
+            "\ninstalling what the tests need: {installation}"
+        );
     }
     Ok(allowed)
 }
@@ -185,7 +225,10 @@ struct Private {
 impl Drop for Private {
     fn drop(&mut self) {
         // Stop the server before its folder is removed, even if a failed test poisoned the lock.
-        let server = self.server.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let server = self
+            .server
+            .get_mut()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
         let _ = server.stop(Duration::from_secs(5));
     }
 }
@@ -210,19 +253,32 @@ fn base_folder() -> PathBuf {
 }
 
 fn spec(folder: &Path) -> ServerSpec {
-    let settings = [("max_connections", "200"), ("shared_buffers", "128MB"), ("max_wal_size", "2GB")];
+    let settings = [
+        ("max_connections", "200"),
+        ("shared_buffers", "128MB"),
+        ("max_wal_size", "2GB"),
+    ];
     ServerSpec {
         folder: folder.to_path_buf(),
         listen: Listen::SocketAndTcp(0),
-        settings: settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec(),
+        settings: settings
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .to_vec(),
         durable: false,
     }
 }
 
-#[expect(clippy::zombie_processes, reason = "the watchdog outlives this process, which is what it is for")]
+#[expect(
+    clippy::zombie_processes,
+    reason = "the watchdog outlives this process, which is what it is for"
+)]
 fn start(folder: &Path, heartbeat: &Path) -> Server {
     let server = Server::start(&spec(folder)).unwrap_or_else(|error| {
-        panic!("{error}: {:?} {:?}", std::error::Error::source(&error), error.hints())
+        panic!(
+            "{error}: {:?} {:?}",
+            std::error::Error::source(&error),
+            error.hints()
+        )
     });
     File::create(heartbeat).unwrap();
     Command::new("sh")
@@ -240,7 +296,12 @@ fn start(folder: &Path, heartbeat: &Path) -> Server {
 }
 
 fn locked(path: &Path) -> File {
-    let file = File::options().create(true).truncate(false).write(true).open(path).unwrap();
+    let file = File::options()
+        .create(true)
+        .truncate(false)
+        .write(true)
+        .open(path)
+        .unwrap();
     file.lock().unwrap();
     file
 }
@@ -259,5 +320,10 @@ fn source_key() -> String {
         digest.update(file.to_string_lossy().as_bytes());
         digest.update(fs::read(&file).unwrap());
     }
-    digest.finalize().iter().take(6).map(|byte| format!("{byte:02x}")).collect()
+    digest
+        .finalize()
+        .iter()
+        .take(6)
+        .map(|byte| format!("{byte:02x}"))
+        .collect()
 }

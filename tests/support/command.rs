@@ -42,8 +42,11 @@ impl Whizbang {
     /// Runs against `db` as an operator, with exactly the grants that `migrate grants` prints for the configuration.
     pub fn new(db: &TestDatabase) -> Self {
         let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.operator_url());
-        program.database =
-            Some(Database { owner_url: db.url(), grants: Arc::clone(db.grants()), as_owner: false });
+        program.database = Some(Database {
+            owner_url: db.url(),
+            grants: Arc::clone(db.grants()),
+            as_owner: false,
+        });
         program
     }
 
@@ -59,14 +62,38 @@ impl Whizbang {
         limit::set();
         let home = tempfile::tempdir().unwrap();
         let (args, env, through) = Default::default();
-        let program = Self { args, env, stdin: None, through, home, config: String::new(), database: None };
-        let folders = [("HOME", ""), ("XDG_CONFIG_HOME", "config"), ("XDG_STATE_HOME", "state")];
-        let more = [("XDG_DATA_HOME", "data"), ("XDG_CACHE_HOME", "cache"), ("XDG_RUNTIME_DIR", "runtime")];
-        let program = folders.into_iter().chain(more).fold(program, |program, (name, folder)| {
-            let folder = program.home.path().join(folder);
-            program.env(name, folder)
-        });
-        let fixed = [("PATH", "/usr/bin:/bin"), ("USER", "oncall"), ("LOGNAME", "oncall"), ("TZ", "UTC")];
+        let program = Self {
+            args,
+            env,
+            stdin: None,
+            through,
+            home,
+            config: String::new(),
+            database: None,
+        };
+        let folders = [
+            ("HOME", ""),
+            ("XDG_CONFIG_HOME", "config"),
+            ("XDG_STATE_HOME", "state"),
+        ];
+        let more = [
+            ("XDG_DATA_HOME", "data"),
+            ("XDG_CACHE_HOME", "cache"),
+            ("XDG_RUNTIME_DIR", "runtime"),
+        ];
+        let program = folders
+            .into_iter()
+            .chain(more)
+            .fold(program, |program, (name, folder)| {
+                let folder = program.home.path().join(folder);
+                program.env(name, folder)
+            });
+        let fixed = [
+            ("PATH", "/usr/bin:/bin"),
+            ("USER", "oncall"),
+            ("LOGNAME", "oncall"),
+            ("TZ", "UTC"),
+        ];
         fixed
             .into_iter()
             .fold(program, |program, (name, value)| program.env(name, value))
@@ -125,7 +152,14 @@ impl Whizbang {
 
     /// Runs it to its end with standard output at `path`, such as /dev/full, instead of in the result.
     pub fn run_into(&self, path: &Path) -> Output {
-        self.spawn_into(std::fs::OpenOptions::new().write(true).open(path).unwrap().into()).wait()
+        self.spawn_into(
+            std::fs::OpenOptions::new()
+                .write(true)
+                .open(path)
+                .unwrap()
+                .into(),
+        )
+        .wait()
     }
 
     /// Starts it; output is collected meanwhile, so that it is never held up by a full pipe.
@@ -134,15 +168,33 @@ impl Whizbang {
     }
 
     fn spawn_into(&self, stdout: Stdio) -> Running {
-        let words = [self.through.as_slice(), &[env!("CARGO_BIN_EXE_whizbang").into()]].concat();
+        let words = [
+            self.through.as_slice(),
+            &[env!("CARGO_BIN_EXE_whizbang").into()],
+        ]
+        .concat();
         let mut command = self.command(Path::new(&words[0]), &words[1..]);
-        command.stdin(Stdio::piped()).stdout(stdout).stderr(Stdio::piped());
+        command
+            .stdin(Stdio::piped())
+            .stdout(stdout)
+            .stderr(Stdio::piped());
         let mut child = command.spawn().unwrap();
-        let (mut stdin, text) = (child.stdin.take().unwrap(), self.stdin.clone().unwrap_or_default());
+        let (mut stdin, text) = (
+            child.stdin.take().unwrap(),
+            self.stdin.clone().unwrap_or_default(),
+        );
         // A program that does not read its input closes the pipe early.
         thread::spawn(move || drop(stdin.write_all(&text)));
-        let (stdout, stderr) = (child.stdout.take().map(collect), child.stderr.take().map(collect));
-        Running { child, args: self.quoted_args(), stdout, stderr }
+        let (stdout, stderr) = (
+            child.stdout.take().map(collect),
+            child.stderr.take().map(collect),
+        );
+        Running {
+            child,
+            args: self.quoted_args(),
+            stdout,
+            stderr,
+        }
     }
 
     /// Starts it with standard input, output and error on a terminal of 100 columns.
@@ -171,7 +223,11 @@ impl Whizbang {
             None => (),
         }
         let mut command = Command::new(program);
-        command.args(before).args(&self.args).env_clear().current_dir(self.home.path());
+        command
+            .args(before)
+            .args(&self.args)
+            .env_clear()
+            .current_dir(self.home.path());
         command.envs(self.env.iter().map(|(name, value)| (name, value)));
         command
     }
@@ -211,15 +267,25 @@ impl Output {
     /// The words of the printed undo command, without the reason.
     #[track_caller]
     pub fn undo_command(&self) -> Vec<&str> {
-        let line = self.stderr.lines().find_map(|line| line.strip_prefix("undo:   whizbang "));
+        let line = self
+            .stderr
+            .lines()
+            .find_map(|line| line.strip_prefix("undo:   whizbang "));
         let line = line.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
-        line.strip_suffix(" --reason '..'").expect("a reason to be filled in").split(' ').collect()
+        line.strip_suffix(" --reason '..'")
+            .expect("a reason to be filled in")
+            .split(' ')
+            .collect()
     }
 
     /// Asserts the exit code, showing all output on failure.
     #[track_caller]
     pub fn expect_status(self, status: i32) -> Self {
-        assert_eq!(self.status, status, "\n--- stdout\n{}\n--- stderr\n{}", self.stdout, self.stderr);
+        assert_eq!(
+            self.status, status,
+            "\n--- stdout\n{}\n--- stderr\n{}",
+            self.stdout, self.stderr
+        );
         self
     }
 }
@@ -235,7 +301,11 @@ pub struct Running {
 impl Running {
     /// Sends a signal: SIGKILL for a crash, SIGINT for Ctrl-C.
     pub fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
+        kill(
+            Pid::from_raw(i32::try_from(self.child.id()).unwrap()),
+            signal,
+        )
+        .unwrap();
     }
 
     pub fn is_running(&mut self) -> bool {
@@ -254,12 +324,20 @@ impl Running {
         }
         let status = exit_code(self.child.wait().unwrap());
         let (stdout, stderr) = self.collected();
-        Output { args: std::mem::take(&mut self.args), status, stdout, stderr }
+        Output {
+            args: std::mem::take(&mut self.args),
+            status,
+            stdout,
+            stderr,
+        }
     }
 
     fn collected(&mut self) -> (String, String) {
         let text = |stream: &mut Option<JoinHandle<Vec<u8>>>| {
-            let bytes = stream.take().map(|reader| reader.join().unwrap()).unwrap_or_default();
+            let bytes = stream
+                .take()
+                .map(|reader| reader.join().unwrap())
+                .unwrap_or_default();
             String::from_utf8_lossy(&bytes).into_owned()
         };
         (text(&mut self.stdout), text(&mut self.stderr))
@@ -276,7 +354,9 @@ impl Drop for Running {
 
 pub(super) fn exit_code(status: ExitStatus) -> i32 {
     use std::os::unix::process::ExitStatusExt;
-    status.code().unwrap_or_else(|| -status.signal().unwrap_or_default())
+    status
+        .code()
+        .unwrap_or_else(|| -status.signal().unwrap_or_default())
 }
 
 fn collect(mut stream: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {

@@ -27,7 +27,9 @@ impl WorkTable {
 
     /// The tables whose dead letters this program requeues itself. From era E on, the service does that for the inbox.
     pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().filter(move |&table| table != Self::Inbox || era < Era::E)
+        Self::ALL
+            .into_iter()
+            .filter(move |&table| table != Self::Inbox || era < Era::E)
     }
 
     /// The table's name, as in source_table.
@@ -41,7 +43,11 @@ impl WorkTable {
 
     /// The column of the message id.
     pub fn key(self) -> &'static str {
-        if self == Self::Perspective { "event_work_id" } else { "message_id" }
+        if self == Self::Perspective {
+            "event_work_id"
+        } else {
+            "message_id"
+        }
     }
 
     /// A row that waits and never failed.
@@ -138,7 +144,8 @@ impl Row {
 
     /// The row that assigns `stream` to `instance`. It has no lease, as before September 2026.
     pub fn active_stream(stream: Uuid, instance: Option<Uuid>) -> Self {
-        let columns = json!({"stream_id": stream, "partition_number": 0, "assigned_instance_id": instance});
+        let columns =
+            json!({"stream_id": stream, "partition_number": 0, "assigned_instance_id": instance});
         Self::of(&["wh_active_streams"], "stream_id", columns)
     }
 
@@ -185,9 +192,12 @@ pub struct DeadLetter;
 
 impl DeadLetter {
     pub fn outbox() -> Row {
-        Self::of("wh_outbox", json!({"event_data": body(), "metadata": {"hops": 1}}))
-            .message_type(MESSAGE_TYPE)
-            .destination("orders")
+        Self::of(
+            "wh_outbox",
+            json!({"event_data": body(), "metadata": {"hops": 1}}),
+        )
+        .message_type(MESSAGE_TYPE)
+        .destination("orders")
     }
 
     /// An outbox dead letter without a stream. Every era can replay it, and no other row interferes.
@@ -202,12 +212,17 @@ impl DeadLetter {
             "event_data": body(), "metadata": {"hops": 1}, "envelope_type": "MessageEnvelope", "is_event": true,
             "flags": 0, "scope": scope(), "priority": 150, "scheduled_for": null, "coalesce_group": null,
         });
-        Self::of("wh_outbox", envelope).message_type(MESSAGE_TYPE).destination("orders")
+        Self::of("wh_outbox", envelope)
+            .message_type(MESSAGE_TYPE)
+            .destination("orders")
     }
 
     pub fn inbox() -> Row {
-        Self::of("wh_inbox", json!({"event_data": body(), "metadata": {"hops": 1}}))
-            .message_type(MESSAGE_TYPE)
+        Self::of(
+            "wh_inbox",
+            json!({"event_data": body(), "metadata": {"hops": 1}}),
+        )
+        .message_type(MESSAGE_TYPE)
     }
 
     pub fn perspective() -> Row {

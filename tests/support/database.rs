@@ -59,7 +59,11 @@ impl TestDatabase {
         let cluster = Cluster::shared();
         let mut maintenance = maintenance_of(&cluster).await;
         let template = template::released(&cluster, &mut maintenance, release).await;
-        let era = if release == Release::FIRST { Era::C } else { Era::EPlus };
+        let era = if release == Release::FIRST {
+            Era::C
+        } else {
+            Era::EPlus
+        };
         let db = Self::create(cluster, maintenance, era, &template).await;
         db.grants.expire();
         db
@@ -72,19 +76,35 @@ impl TestDatabase {
         Self::create(cluster, maintenance, Era::C, "template0").await
     }
 
-    async fn create(cluster: Arc<Cluster>, mut maintenance: PgConnection, era: Era, template: &str) -> Self {
+    async fn create(
+        cluster: Arc<Cluster>,
+        mut maintenance: PgConnection,
+        era: Era,
+        template: &str,
+    ) -> Self {
         limit::set();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
         // Without syncing, copying files is faster than logging pages. Before version 15 it is the only strategy.
-        let copied = maintenance.server_version_num().is_some_and(|version| version >= 150_000);
+        let copied = maintenance
+            .server_version_num()
+            .is_some_and(|version| version >= 150_000);
         let strategy = if copied { "STRATEGY file_copy" } else { "" };
         maintenance
-            .execute(sqlx::AssertSqlSafe(format!("CREATE DATABASE {name} TEMPLATE {template} {strategy}")))
+            .execute(sqlx::AssertSqlSafe(format!(
+                "CREATE DATABASE {name} TEMPLATE {template} {strategy}"
+            )))
             .await
             .unwrap_or_else(|error| panic!("cannot copy {template}: {error}"));
         let grants = Arc::new(Grants::new(Arc::clone(&cluster), &name));
-        Self { name, era, cluster, grants, roles: Mutex::default(), idle: Mutex::default() }
+        Self {
+            name,
+            era,
+            cluster,
+            grants,
+            roles: Mutex::default(),
+            idle: Mutex::default(),
+        }
     }
 
     pub fn era(&self) -> Era {
@@ -124,7 +144,8 @@ impl TestDatabase {
     /// Creates an unprivileged role that is dropped with the database. Returns its name and login URL.
     pub async fn create_role(&self) -> (String, String) {
         let role = format!("role_{}", Uuid::now_v7().simple());
-        self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'")).await;
+        self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'"))
+            .await;
         self.roles.lock().unwrap().push(role.clone());
         let url = as_role(&self.url(), &role);
         (role, url)
@@ -138,7 +159,12 @@ impl TestDatabase {
     /// A connection of its own, with the service's schema in its search_path.
     pub async fn connect(&self) -> PgConnection {
         let mut connection = connect(&self.url()).await;
-        connection.execute(sqlx::AssertSqlSafe(format!("SET search_path = {SCHEMA}, public"))).await.unwrap();
+        connection
+            .execute(sqlx::AssertSqlSafe(format!(
+                "SET search_path = {SCHEMA}, public"
+            )))
+            .await
+            .unwrap();
         connection
     }
 
@@ -165,8 +191,14 @@ impl TestDatabase {
 
     /// Runs statements as the owner. If they create or rename objects, the operator gets the printed grants again.
     pub async fn execute(&self, sql: &str) {
-        let adds_objects =
-            ["CREATE TABLE", "CREATE VIEW", "CREATE SCHEMA", "FUNCTION", "SEQUENCE", "RENAME TO"];
+        let adds_objects = [
+            "CREATE TABLE",
+            "CREATE VIEW",
+            "CREATE SCHEMA",
+            "FUNCTION",
+            "SEQUENCE",
+            "RENAME TO",
+        ];
         if adds_objects.iter().any(|words| sql.contains(words)) {
             self.grants.expire();
         }
@@ -240,17 +272,29 @@ impl Drop for TestDatabase {
     fn drop(&mut self) {
         self.cluster.touch();
         let url = self.cluster.url("postgres");
-        let mut statements = vec![format!("DROP DATABASE IF EXISTS {} WITH (FORCE)", self.name)];
-        let roles = self.roles.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut statements = vec![format!(
+            "DROP DATABASE IF EXISTS {} WITH (FORCE)",
+            self.name
+        )];
+        let roles = self
+            .roles
+            .get_mut()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
         statements.extend(roles.iter().map(|role| format!("DROP ROLE {role}")));
         // Use a thread, because the test's runtime cannot block. Best effort: the server is temporary anyway.
         let _ = std::thread::spawn(move || {
-            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+            let runtime = tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()
+                .ok()?;
             runtime.block_on(async {
                 let options = PgConnectOptions::from_str(&url).ok()?;
                 let mut connection = PgConnection::connect_with(&options).await.ok()?;
                 for sql in &statements {
-                    connection.execute(sqlx::AssertSqlSafe(sql.as_str())).await.ok()?;
+                    connection
+                        .execute(sqlx::AssertSqlSafe(sql.as_str()))
+                        .await
+                        .ok()?;
                 }
                 Some(())
             })
@@ -278,5 +322,7 @@ async fn maintenance_of(cluster: &Cluster) -> PgConnection {
 
 async fn connect(url: &str) -> PgConnection {
     let options = PgConnectOptions::from_str(url).unwrap();
-    PgConnection::connect_with(&options).await.unwrap_or_else(|error| panic!("cannot connect: {error}"))
+    PgConnection::connect_with(&options)
+        .await
+        .unwrap_or_else(|error| panic!("cannot connect: {error}"))
 }

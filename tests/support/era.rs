@@ -50,7 +50,11 @@ impl Era {
 
     /// The schema that holds wh_dead_letters.
     pub fn dead_letter_schema(self) -> &'static str {
-        if self == Self::B { "public" } else { super::database::SCHEMA }
+        if self == Self::B {
+            "public"
+        } else {
+            super::database::SCHEMA
+        }
     }
 }
 

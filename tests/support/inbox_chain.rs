@@ -49,7 +49,11 @@ pub async fn run(connection: &mut PgConnection, era: Era, claimed: &[Uuid]) -> V
 }
 
 fn state_table(era: Era) -> &'static str {
-    if era >= Era::D { "wh_inbox_state" } else { "wh_inbox" }
+    if era >= Era::D {
+        "wh_inbox_state"
+    } else {
+        "wh_inbox"
+    }
 }
 
 /// All unstored events, in the order in which they get their versions.
@@ -63,14 +67,21 @@ async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<Unstore
          ORDER BY i.source_commit_sequence, {arrival} i.message_id",
         state_table(era)
     );
-    sqlx::query_as(sqlx::AssertSqlSafe(sql)).fetch_all(connection).await.unwrap()
+    sqlx::query_as(sqlx::AssertSqlSafe(sql))
+        .fetch_all(connection)
+        .await
+        .unwrap()
 }
 
 /// The event keeps its lease and gets its attempt back.
 async fn wait(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
     let sql = "UPDATE wh_inbox_state SET failure_reason = 30, error = 'waiting for the stream head', attempts = attempts - 1
                WHERE message_id = $1";
-    sqlx::query(sql).bind(event.message_id).execute(connection).await.unwrap();
+    sqlx::query(sql)
+        .bind(event.message_id)
+        .execute(connection)
+        .await
+        .unwrap();
     Link::Waits
 }
 
@@ -84,7 +95,12 @@ async fn refusal(connection: &mut PgConnection, era: Era, event: &UnstoredEvent)
                    WHEN EXISTS (SELECT FROM wh_stream_lifecycle WHERE stream_id = $1 AND sealed_at IS NOT NULL) THEN 25
                    WHEN EXISTS (SELECT FROM wh_event_store WHERE stream_id = $1 AND flags & 8 <> $2 & 8) THEN 22
                END";
-    sqlx::query_scalar(sql).bind(event.stream_id).bind(event.flags).fetch_one(connection).await.unwrap()
+    sqlx::query_scalar(sql)
+        .bind(event.stream_id)
+        .bind(event.flags)
+        .fetch_one(connection)
+        .await
+        .unwrap()
 }
 
 async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i32) -> Link {
@@ -98,14 +114,22 @@ async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i3
                       jsonb_build_object('event_data', event_data, 'metadata', metadata),
                       metadata, $2, 'the stream refused the event', 0, 'whizbang/event-store-copy'
                FROM wh_inbox WHERE message_id = $1";
-    sqlx::query(sql).bind(event.message_id).bind(reason).execute(connection).await.unwrap();
+    sqlx::query(sql)
+        .bind(event.message_id)
+        .bind(reason)
+        .execute(connection)
+        .await
+        .unwrap();
     Link::Refused
 }
 
 async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> Link {
     // Era B keeps bodies in the event store itself.
-    let (body_columns, body) =
-        if era == Era::B { (", event_data, metadata", ", '{}', '{}'") } else { ("", "") };
+    let (body_columns, body) = if era == Era::B {
+        (", event_data, metadata", ", '{}', '{}'")
+    } else {
+        ("", "")
+    };
     let sql = format!(
         "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type, scope, flags, version,
                                      origin_service_id, origin_commit_sequence{body_columns})
@@ -121,7 +145,11 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
 
     if era >= Era::D {
         let mark = "UPDATE wh_inbox_state SET chain_emitted_at = now() WHERE message_id = $1";
-        sqlx::query(mark).bind(event.message_id).execute(connection).await.unwrap();
+        sqlx::query(mark)
+            .bind(event.message_id)
+            .execute(connection)
+            .await
+            .unwrap();
     }
     Link::Stored
 }

@@ -30,8 +30,15 @@ impl Watched {
     fn begin() -> Self {
         let thread = thread::current();
         if let Some(name) = thread.name() {
-            let test = Test { thread: thread.id(), name: name.to_owned(), begun: Instant::now() };
-            RUNNING.lock().unwrap_or_else(PoisonError::into_inner).push(test);
+            let test = Test {
+                thread: thread.id(),
+                name: name.to_owned(),
+                begun: Instant::now(),
+            };
+            RUNNING
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .push(test);
         }
         Self(thread.id())
     }
@@ -39,7 +46,10 @@ impl Watched {
 
 impl Drop for Watched {
     fn drop(&mut self) {
-        RUNNING.lock().unwrap_or_else(PoisonError::into_inner).retain(|test| test.thread != self.0);
+        RUNNING
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .retain(|test| test.thread != self.0);
     }
 }
 
@@ -56,22 +66,35 @@ fn watch() {
         let running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(name) = overdue(&running, Instant::now()) {
             // Bypass the harness, which would hold the output until the test ends.
-            let _ = writeln!(std::io::stderr(), "\ntest {name} still runs after {LIMIT:?}: it hangs");
+            let _ = writeln!(
+                std::io::stderr(),
+                "\ntest {name} still runs after {LIMIT:?}: it hangs"
+            );
             std::process::abort();
         }
     }
 }
 
 fn overdue(running: &[Test], now: Instant) -> Option<&str> {
-    running.iter().find(|test| now.duration_since(test.begun) > LIMIT).map(|test| test.name.as_str())
+    running
+        .iter()
+        .find(|test| now.duration_since(test.begun) > LIMIT)
+        .map(|test| test.name.as_str())
 }
 
 #[test]
 fn a_test_that_hangs_is_named() {
     set();
     let running = RUNNING.lock().unwrap();
-    let this = running.iter().find(|test| test.thread == thread::current().id()).unwrap();
-    assert!(this.name.ends_with("a_test_that_hangs_is_named"), "{}", this.name);
+    let this = running
+        .iter()
+        .find(|test| test.thread == thread::current().id())
+        .unwrap();
+    assert!(
+        this.name.ends_with("a_test_that_hangs_is_named"),
+        "{}",
+        this.name
+    );
     assert_eq!(overdue(&running, this.begun), None);
     assert!(overdue(&running, Instant::now() + LIMIT).is_some());
 }

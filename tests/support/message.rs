@@ -62,7 +62,13 @@ pub struct Message {
 impl Message {
     /// Messages that are made one after another get ascending ids.
     pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
-        Self { id: Uuid::now_v7(), kind, stream, number, is_sequenced: false }
+        Self {
+            id: Uuid::now_v7(),
+            kind,
+            stream,
+            number,
+            is_sequenced: false,
+        }
     }
 
     /// The first events of a new stream.
@@ -82,7 +88,11 @@ impl Message {
             stream_id: Some(self.stream),
             tenant: Some("acme".to_owned()),
             is_event: self.is_event(),
-            flags: if self.kind == MessageKind::EphemeralEvent { EPHEMERAL } else { 0 },
+            flags: if self.kind == MessageKind::EphemeralEvent {
+                EPHEMERAL
+            } else {
+                0
+            },
         }
     }
 
@@ -98,7 +108,8 @@ impl Message {
     /// See facts §3.6.
     fn envelope(&self) -> Value {
         let hop = json!({"md": {"AggregateId": self.stream}, "sc": {"v": {"Sc": {"t": "acme"}}}});
-        let mut envelope = json!({"id": self.id, "p": {"n": self.number}, "h": [hop], "sid": ORIGIN});
+        let mut envelope =
+            json!({"id": self.id, "p": {"n": self.number}, "h": [hop], "sid": ORIGIN});
         if self.is_sequenced {
             envelope["sseq"] = json!(self.number);
         }
@@ -107,9 +118,19 @@ impl Message {
 
     /// Fills in a work row or a stored event.
     fn fill(&self, row: Row) -> Row {
-        let Identity { message_type, is_event, flags, .. } = self.identity();
-        let row = row.id(self.id).stream(self.stream).message_type(&message_type).scope(json!({"t": "acme"}));
-        row.set("is_event", json!(is_event)).set("flags", json!(flags))
+        let Identity {
+            message_type,
+            is_event,
+            flags,
+            ..
+        } = self.identity();
+        let row = row
+            .id(self.id)
+            .stream(self.stream)
+            .message_type(&message_type)
+            .scope(json!({"t": "acme"}));
+        row.set("is_event", json!(is_event))
+            .set("flags", json!(flags))
     }
 
     pub fn stored_event(&self) -> Row {
@@ -121,7 +142,8 @@ impl Message {
         if self.is_event() {
             db.insert(self.stored_event()).await;
         }
-        db.insert(self.fill(Row::outbox()).body(self.envelope()).at("0s")).await;
+        db.insert(self.fill(Row::outbox()).body(self.envelope()).at("0s"))
+            .await;
     }
 
     /// Its row as it arrives in the inbox, where an event is not stored until it is claimed.

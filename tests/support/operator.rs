@@ -22,12 +22,19 @@ pub struct Grants {
 impl Grants {
     /// Starts with the grants for an empty configuration, which the template of each era has.
     pub fn new(cluster: Arc<Cluster>, database: &str) -> Self {
-        Self { cluster, database: database.to_owned(), applied: Mutex::new(HashSet::from([String::new()])) }
+        Self {
+            cluster,
+            database: database.to_owned(),
+            applied: Mutex::new(HashSet::from([String::new()])),
+        }
     }
 
     /// Makes the next command print and apply the grants again.
     pub fn expire(&self) {
-        self.applied.lock().unwrap_or_else(PoisonError::into_inner).clear();
+        self.applied
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clear();
     }
 
     /// Applies the grants that are printed with this configuration, unless the role has them already.
@@ -64,7 +71,17 @@ pub fn print(cluster: &Cluster, database: &str, config: &str) -> Output {
 /// Runs a script as the owner with `psql -1`: in one transaction, and with the default search_path.
 pub fn psql(cluster: &Cluster, database: &str, script: &str) -> Output {
     let mut child = Command::new(cluster.psql())
-        .args(["-X", "-q", "-1", "-v", "ON_ERROR_STOP=1", "-d", &cluster.url(database), "-f", "-"])
+        .args([
+            "-X",
+            "-q",
+            "-1",
+            "-v",
+            "ON_ERROR_STOP=1",
+            "-d",
+            &cluster.url(database),
+            "-f",
+            "-",
+        ])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

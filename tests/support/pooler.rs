@@ -31,7 +31,11 @@ impl Pooler {
         let folder = tempfile::tempdir().unwrap();
         let account = Account::for_server().unwrap();
         account.own_folder(folder.path()).unwrap();
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port();
+        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
+            .unwrap()
+            .local_addr()
+            .unwrap()
+            .port();
         let server = Url::parse(&db.operator_tcp_url()).unwrap();
         let (host, server_port) = (server.host_str().unwrap(), server.port().unwrap_or(5432));
         let (user, password) = (server.username(), server.password().unwrap_or_default());
@@ -47,15 +51,27 @@ impl Pooler {
         let program = installed(&[Package::Pooler], || Ok(program()))
             .unwrap_or_else(|error| panic!("{error}; {}", error.hints().join("; ")));
         let mut command = Command::new(program);
-        command.arg(&file).env_clear().stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        command
+            .arg(&file)
+            .env_clear()
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
         account.apply(&mut command);
         let child = command.current_dir(folder.path()).spawn().unwrap();
-        let url = format!("postgresql://{user}@127.0.0.1:{port}/{}?sslmode=disable", db.name());
+        let url = format!(
+            "postgresql://{user}@127.0.0.1:{port}/{}?sslmode=disable",
+            db.name()
+        );
         let mut pooler = Self { child, folder, url };
         let end = Instant::now() + Duration::from_secs(20);
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             let ended = pooler.child.try_wait().unwrap();
-            assert!(ended.is_none() && Instant::now() < end, "pgbouncer does not start: {}", pooler.log());
+            assert!(
+                ended.is_none() && Instant::now() < end,
+                "pgbouncer does not start: {}",
+                pooler.log()
+            );
             thread::sleep(Duration::from_millis(10));
         }
         pooler

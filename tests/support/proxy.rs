@@ -51,7 +51,8 @@ impl Proxy {
         let target = target.to_socket_addrs().unwrap().next().unwrap();
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         url.set_host(Some("127.0.0.1")).unwrap();
-        url.set_port(Some(listener.local_addr().unwrap().port())).unwrap();
+        url.set_port(Some(listener.local_addr().unwrap().port()))
+            .unwrap();
         // The proxy has to read the protocol messages, so TLS is off.
         url.set_query(Some("sslmode=disable"));
         let state = Arc::new(Mutex::new(State::default()));
@@ -61,7 +62,10 @@ impl Proxy {
                 serve(client, target, &shared);
             }
         });
-        Self { state, url: url.into() }
+        Self {
+            state,
+            url: url.into(),
+        }
     }
 
     pub fn url(&self) -> &str {
@@ -158,11 +162,18 @@ impl Startup {
 
 fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     let mut locked = state.lock().unwrap();
-    let Some(server) = (!locked.cut).then(|| TcpStream::connect(target).ok()).flatten() else { return };
+    let Some(server) = (!locked.cut)
+        .then(|| TcpStream::connect(target).ok())
+        .flatten()
+    else {
+        return;
+    };
     client.set_nodelay(true).unwrap();
     server.set_nodelay(true).unwrap();
     locked.connections += 1;
-    locked.open.extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
+    locked
+        .open
+        .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
     let talk = Arc::new(Mutex::new(ConnectionState::default()));
     let (client_too, server_too) = (client.try_clone().unwrap(), server.try_clone().unwrap());
@@ -174,11 +185,17 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
                 (state.lose_commit, talk.answer_is_lost) = (false, true);
             }
             talk.client_spoke = talk.startup.over;
-            if talk.startup.over && state.cut_after.is_some_and(|limit| state.round_trips >= limit) {
+            if talk.startup.over
+                && state
+                    .cut_after
+                    .is_some_and(|limit| state.round_trips >= limit)
+            {
                 state.cut();
             }
-            state.frozen |=
-                talk.startup.over && state.freeze_after.is_some_and(|limit| state.round_trips >= limit);
+            state.frozen |= talk.startup.over
+                && state
+                    .freeze_after
+                    .is_some_and(|limit| state.round_trips >= limit);
             true
         });
     });
@@ -208,7 +225,10 @@ fn forward(
         }
         let wait_for_enter = note(&mut state.lock().unwrap(), &buffer[..length]);
         let (mut answer, mut ready) = (&buffer[..length], &[][..]);
-        if state.lock().unwrap().ready_late && answer.len() > READY && answer[length - READY] == b'Z' {
+        if state.lock().unwrap().ready_late
+            && answer.len() > READY
+            && answer[length - READY] == b'Z'
+        {
             (answer, ready) = answer.split_at(length - READY);
         }
         if !wait_for_enter || to.write_all(answer).is_err() {
@@ -228,7 +248,12 @@ fn forward(
 #[test]
 fn authentication_ends_with_the_first_ready_for_query() {
     let mut startup = Startup::default();
-    let bytes = [&b"R\0\0\0\x08\0\0\0\0"[..], b"S\0\0\0\x06a\0", b"Z\0\0\0\x05I"].concat();
+    let bytes = [
+        &b"R\0\0\0\x08\0\0\0\0"[..],
+        b"S\0\0\0\x06a\0",
+        b"Z\0\0\0\x05I",
+    ]
+    .concat();
     let (first, last) = bytes.split_at(bytes.len() - 4);
     startup.server_said(first);
     assert!(!startup.over);

@@ -11,10 +11,13 @@ pub fn redact(text: &str) -> String {
             None
         } else if let Some(length) = uuid_length(rest) {
             let id = rest[..length].to_ascii_lowercase();
-            let number = ids.iter().position(|known| *known == id).unwrap_or_else(|| {
-                ids.push(id);
-                ids.len() - 1
-            });
+            let number = ids
+                .iter()
+                .position(|known| *known == id)
+                .unwrap_or_else(|| {
+                    ids.push(id);
+                    ids.len() - 1
+                });
             Some((length, format!("[uuid-{}]", number + 1)))
         } else if let Some(length) = time_length(rest) {
             Some((length, "[time]".to_owned()))
@@ -97,7 +100,9 @@ fn duration_length(text: &str) -> Option<usize> {
     if text[length..].starts_with(' ') {
         length += 1;
     }
-    let unit = ["ms", "µs", "us", "ns"].into_iter().find(|unit| text[length..].starts_with(unit))?;
+    let unit = ["ms", "µs", "us", "ns"]
+        .into_iter()
+        .find(|unit| text[length..].starts_with(unit))?;
     ends_word(text, length + unit.len()).then_some(length + unit.len())
 }
 
@@ -115,7 +120,13 @@ fn values_that_differ_between_runs_become_placeholders() {
 
 #[test]
 fn leaves_longer_words_alone() {
-    for text in ["x019a0c1e-0000-7000-8000-00000000000a", "12 msgs", "µs", "é 2026-11", "5"] {
+    for text in [
+        "x019a0c1e-0000-7000-8000-00000000000a",
+        "12 msgs",
+        "µs",
+        "é 2026-11",
+        "5",
+    ] {
         assert_eq!(redact(text), text);
     }
 }

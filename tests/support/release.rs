@@ -19,7 +19,10 @@ impl Release {
     }
 
     pub fn path(self, file: &str) -> PathBuf {
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(self.0).join(file)
+        Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("tests/fixtures/released")
+            .join(self.0)
+            .join(file)
     }
 
     pub fn read(self, file: &str) -> String {
@@ -36,7 +39,10 @@ impl Release {
             table.is_some_and(|table| !table.starts_with("wh_") || table.starts_with("wh_per_"))
         };
         let printed = self.read(file);
-        let lines: Vec<&str> = printed.lines().filter(|line| !is_on_application_table(line)).collect();
+        let lines: Vec<&str> = printed
+            .lines()
+            .filter(|line| !is_on_application_table(line))
+            .collect();
 
         let mut grants = lines.join("\n");
         grants = grants.replace(" orders ", &format!(" {SCHEMA} "));

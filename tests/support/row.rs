@@ -24,9 +24,20 @@ impl Row {
     /// A row for `tables`. The first table must exist, but an era may lack the others. `key` gets a new time-ordered id
     /// unless `columns` has one.
     pub fn of(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
-        let Value::Object(columns) = columns else { panic!("columns are an object") };
-        let row = Self { tables: tables.to_vec(), key, columns, required: Vec::new() };
-        if row.columns.contains_key(key) { row } else { row.set(key, json!(Uuid::now_v7())) }
+        let Value::Object(columns) = columns else {
+            panic!("columns are an object")
+        };
+        let row = Self {
+            tables: tables.to_vec(),
+            key,
+            columns,
+            required: Vec::new(),
+        };
+        if row.columns.contains_key(key) {
+            row
+        } else {
+            row.set(key, json!(Uuid::now_v7()))
+        }
     }
 
     pub(super) fn set(mut self, name: &str, value: Value) -> Self {
@@ -55,7 +66,8 @@ impl Row {
 
     /// Sets attempts, or attempts_when_dlq for a dead letter.
     pub fn attempts(self, attempts: i32) -> Self {
-        self.set("attempts", json!(attempts)).set("attempts_when_dlq", json!(attempts))
+        self.set("attempts", json!(attempts))
+            .set("attempts_when_dlq", json!(attempts))
     }
 
     /// Sets the failures of a projection row. Eras without that column ignore it.
@@ -65,12 +77,15 @@ impl Row {
 
     /// Sets the Failed bit, the error text, and the reason TransportException (2).
     pub fn failed(self, error: &str) -> Self {
-        self.set("status", json!(STORED_AND_FAILED)).set("failure_reason", json!(2)).error(error)
+        self.set("status", json!(STORED_AND_FAILED))
+            .set("failure_reason", json!(2))
+            .error(error)
     }
 
     /// Sets only the error text.
     pub fn error(self, error: &str) -> Self {
-        self.set("error", json!(error)).set("error_text", json!(error))
+        self.set("error", json!(error))
+            .set("error_text", json!(error))
     }
 
     pub fn reason(self, reason: i32) -> Self {
@@ -79,7 +94,8 @@ impl Row {
 
     /// Sets the status of a work row, or the recovery_status of a dead letter.
     pub fn status(self, status: i32) -> Self {
-        self.set("status", json!(status)).set("recovery_status", json!(status))
+        self.set("status", json!(status))
+            .set("recovery_status", json!(status))
     }
 
     /// Sets scheduled_for. See [`time`] for the format.
@@ -94,14 +110,22 @@ impl Row {
     /// Sets the creation time: created_at, received_at, dead_lettered_at or the table's equivalent.
     pub fn at(self, when: &str) -> Self {
         let when = time(when);
-        ["created_at", "received_at", "dead_lettered_at", "first_seen_at", "last_activity_at", "fired_at"]
-            .into_iter()
-            .fold(self, |row, name| row.set(name, json!(when)))
+        [
+            "created_at",
+            "received_at",
+            "dead_lettered_at",
+            "first_seen_at",
+            "last_activity_at",
+            "fired_at",
+        ]
+        .into_iter()
+        .fold(self, |row, name| row.set(name, json!(when)))
     }
 
     /// Leases the row to `instance`. An `until` in the past gives an expired lease.
     pub fn leased_by(self, instance: Uuid, until: &str) -> Self {
-        self.set("instance_id", json!(instance)).set("lease_expiry", json!(time(until)))
+        self.set("instance_id", json!(instance))
+            .set("lease_expiry", json!(time(until)))
     }
 
     pub fn processed(self, when: &str) -> Self {
@@ -109,7 +133,8 @@ impl Row {
     }
 
     pub fn message_type(self, name: &str) -> Self {
-        self.set("message_type", json!(name)).set("event_type", json!(name))
+        self.set("message_type", json!(name))
+            .set("event_type", json!(name))
     }
 
     pub fn destination(self, name: &str) -> Self {
@@ -123,7 +148,8 @@ impl Row {
 
     /// Sets metadata. A dead letter also has it inside its envelope.
     pub fn metadata(self, metadata: Value) -> Self {
-        self.envelope("metadata", &metadata).set("metadata", metadata)
+        self.envelope("metadata", &metadata)
+            .set("metadata", metadata)
     }
 
     /// Sets the scope, which holds the tenant.
@@ -132,11 +158,13 @@ impl Row {
     }
 
     pub fn perspective(self, name: &str) -> Self {
-        self.envelope("perspective_name", &json!(name)).set("perspective_name", json!(name))
+        self.envelope("perspective_name", &json!(name))
+            .set("perspective_name", json!(name))
     }
 
     pub fn event(self, event: Uuid) -> Self {
-        self.envelope("event_id", &json!(event)).set("event_id", json!(event))
+        self.envelope("event_id", &json!(event))
+            .set("event_id", json!(event))
     }
 
     pub fn source(self, message: Uuid) -> Self {
@@ -169,8 +197,15 @@ impl Row {
                 continue;
             };
             unknown.retain(|name| !columns.contains(name));
-            let names: Vec<_> = columns.iter().filter(|name| self.columns.contains_key(*name)).collect();
-            let list = names.iter().map(|name| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
+            let names: Vec<_> = columns
+                .iter()
+                .filter(|name| self.columns.contains_key(*name))
+                .collect();
+            let list = names
+                .iter()
+                .map(|name| format!("\"{name}\""))
+                .collect::<Vec<_>>()
+                .join(", ");
             let sql = format!(
                 "INSERT INTO {schema}.{table} ({list}) SELECT {list} FROM jsonb_populate_record(NULL::{schema}.{table}, $1)"
             );
@@ -180,7 +215,11 @@ impl Row {
                 .await
                 .unwrap_or_else(|error| panic!("cannot insert {:?}: {error}", self.columns));
         }
-        assert!(unknown.is_empty(), "{:?} have no columns {unknown:?} in this era", self.tables);
+        assert!(
+            unknown.is_empty(),
+            "{:?} have no columns {unknown:?} in this era",
+            self.tables
+        );
         self.key()
     }
 }
@@ -202,8 +241,12 @@ async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(Strin
 /// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as `infinity` or an RFC
 /// 3339 time, is returned unchanged.
 pub fn time(when: &str) -> String {
-    let (past, length) = when.strip_prefix('-').map_or((false, when), |length| (true, length));
-    let Ok(length) = humantime::parse_duration(length) else { return when.to_owned() };
+    let (past, length) = when
+        .strip_prefix('-')
+        .map_or((false, when), |length| (true, length));
+    let Ok(length) = humantime::parse_duration(length) else {
+        return when.to_owned();
+    };
     let now: DateTime<Utc> = Utc::now();
     let moment = if past { now - length } else { now + length };
     moment.to_rfc3339_opts(SecondsFormat::Micros, true)

@@ -22,7 +22,10 @@ impl Screens {
     /// For screens that are the same in every era that the test runs on.
     pub fn new() -> Self {
         let name = test_name();
-        Self::named(name.rsplit_once("::era_").map_or(&name, |(function, _)| function))
+        Self::named(
+            name.rsplit_once("::era_")
+                .map_or(&name, |(function, _)| function),
+        )
     }
 
     /// For screens that differ between eras. Each era gets a snapshot.
@@ -31,11 +34,18 @@ impl Screens {
     }
 
     fn named(name: &str) -> Self {
-        Self { name: name.to_owned(), transcript: String::new() }
+        Self {
+            name: name.to_owned(),
+            transcript: String::new(),
+        }
     }
 
     pub fn add(&mut self, output: &Output) {
-        let _ = writeln!(self.transcript, "$ whizbang {}\nexit {}", output.args, output.status);
+        let _ = writeln!(
+            self.transcript,
+            "$ whizbang {}\nexit {}",
+            output.args, output.status
+        );
         for (name, text) in [("stdout", &output.stdout), ("stderr", &output.stderr)] {
             if !text.is_empty() {
                 let _ = writeln!(self.transcript, "--- {name}\n{}", text.trim_end());
@@ -46,7 +56,11 @@ impl Screens {
 
     /// Adds prose that is not a whole screen, such as a message in JSON or a part of a file.
     pub fn add_text(&mut self, label: &str, text: impl std::fmt::Display) {
-        let _ = writeln!(self.transcript, "# {label}\n{}\n", text.to_string().trim_end());
+        let _ = writeln!(
+            self.transcript,
+            "# {label}\n{}\n",
+            text.to_string().trim_end()
+        );
     }
 }
 
@@ -69,7 +83,11 @@ impl Drop for Screens {
 
 /// The test harness names each test's thread after the test.
 fn test_name() -> String {
-    thread::current().name().filter(|name| *name != "main").expect("a test on a thread of its own").to_owned()
+    thread::current()
+        .name()
+        .filter(|name| *name != "main")
+        .expect("a test on a thread of its own")
+        .to_owned()
 }
 
 /// What differs between runs and machines besides ids and times, with its replacement.
@@ -78,9 +96,15 @@ const VARYING: [(&str, &str); 13] = [
     (r"\brole_[0-9a-f]{32}\b", "[role]"),
     (r"(/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
     (r"/[\w/.-]*\.tmp[0-9A-Za-z]{6}", "[temp]"),
-    (r"(port[= ]|\]:|127\.0\.0\.1:|localhost:)\d{4,5}\b", "${1}[port]"),
+    (
+        r"(port[= ]|\]:|127\.0\.0\.1:|localhost:)\d{4,5}\b",
+        "${1}[port]",
+    ),
     (r"\b[0-9a-f]{64}\b", "[hash]"),
-    (r"\bPostgreSQL \d+[\w.]*( \([^)]*\))?", "PostgreSQL [version]"),
+    (
+        r"\bPostgreSQL \d+[\w.]*( \([^)]*\))?",
+        "PostgreSQL [version]",
+    ),
     (r"\bera (A|B|C\+?|D|E\+?)([:,; ])", "era [era]$2"),
     // Ages depend on how fast the test ran.
     (r"\b\d+[dhm]( \d+[hms])*\b", "[span]"),
@@ -96,18 +120,30 @@ fn normalized(transcript: &str) -> String {
         let actor = format!(r"\b[\w.-]+@{}\b", regex_lite::escape(&host_name()));
         let version = regex_lite::escape(env!("CARGO_PKG_VERSION"));
         let own = [(actor.as_str(), "[actor]"), (version.as_str(), "[version]")];
-        own.into_iter().chain(VARYING).map(|(pattern, to)| (Regex::new(pattern).unwrap(), to)).collect()
+        own.into_iter()
+            .chain(VARYING)
+            .map(|(pattern, to)| (Regex::new(pattern).unwrap(), to))
+            .collect()
     });
     let line = |line: &str| {
         PATTERNS
             .iter()
-            .fold(line.to_owned(), |line, (pattern, to)| pattern.replace_all(&line, *to).into_owned())
+            .fold(line.to_owned(), |line, (pattern, to)| {
+                pattern.replace_all(&line, *to).into_owned()
+            })
     };
-    redact(transcript).lines().map(line).collect::<Vec<_>>().join("\n")
+    redact(transcript)
+        .lines()
+        .map(line)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn host_name() -> String {
-    nix::unistd::gethostname().unwrap().to_string_lossy().into_owned()
+    nix::unistd::gethostname()
+        .unwrap()
+        .to_string_lossy()
+        .into_owned()
 }
 
 #[test]

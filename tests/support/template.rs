@@ -51,13 +51,31 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 /// name.
 async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: &str) -> String {
     let building = format!("{schema}_granting");
-    run(maintenance, &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)")).await;
-    run(maintenance, &format!("CREATE DATABASE {building} TEMPLATE {schema}")).await;
-    let grants = operator::print(cluster, &building, "").expect_status(0).stdout;
-    let digest: String = Sha256::digest(&grants).iter().take(6).map(|byte| format!("{byte:02x}")).collect();
+    run(
+        maintenance,
+        &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)"),
+    )
+    .await;
+    run(
+        maintenance,
+        &format!("CREATE DATABASE {building} TEMPLATE {schema}"),
+    )
+    .await;
+    let grants = operator::print(cluster, &building, "")
+        .expect_status(0)
+        .stdout;
+    let digest: String = Sha256::digest(&grants)
+        .iter()
+        .take(6)
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
     let name = format!("{schema}_{digest}");
     if exists(maintenance, &name).await {
-        run(maintenance, &format!("DROP DATABASE {building} WITH (FORCE)")).await;
+        run(
+            maintenance,
+            &format!("DROP DATABASE {building} WITH (FORCE)"),
+        )
+        .await;
     } else {
         operator::psql(cluster, &building, &grants).expect_status(0);
         finish(maintenance, &building, &name).await;
@@ -68,16 +86,31 @@ async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: 
 /// Creates the operator's role, unless the server has it.
 pub async fn create_operator(cluster: &Cluster, maintenance: &mut PgConnection) {
     let missing = format!("SELECT to_regrole('{OPERATOR}') IS NULL");
-    if sqlx::query_scalar(sqlx::AssertSqlSafe(missing.as_str())).fetch_one(&mut *maintenance).await.unwrap() {
+    if sqlx::query_scalar(sqlx::AssertSqlSafe(missing.as_str()))
+        .fetch_one(&mut *maintenance)
+        .await
+        .unwrap()
+    {
         let _turn = cluster.lock();
         let create = format!("CREATE ROLE {OPERATOR} LOGIN PASSWORD '{OPERATOR}'");
-        run(maintenance, &format!("DO $$ BEGIN IF ({missing}) THEN {create}; END IF; END $$")).await;
+        run(
+            maintenance,
+            &format!("DO $$ BEGIN IF ({missing}) THEN {create}; END IF; END $$"),
+        )
+        .await;
     }
 }
 
 /// Builds the template that holds the database of a release if necessary, and returns its name.
-pub async fn released(cluster: &Cluster, maintenance: &mut PgConnection, release: Release) -> String {
-    built(cluster, maintenance, release.commit(), async |url| restore(cluster, url, release)).await
+pub async fn released(
+    cluster: &Cluster,
+    maintenance: &mut PgConnection,
+    release: Release,
+) -> String {
+    built(cluster, maintenance, release.commit(), async |url| {
+        restore(cluster, url, release)
+    })
+    .await
 }
 
 async fn built(
@@ -96,8 +129,16 @@ async fn built(
     }
     // Build under a temporary name, and rename when complete.
     let building = format!("{name}_building");
-    run(maintenance, &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)")).await;
-    run(maintenance, &format!("CREATE DATABASE {building} TEMPLATE template0")).await;
+    run(
+        maintenance,
+        &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)"),
+    )
+    .await;
+    run(
+        maintenance,
+        &format!("CREATE DATABASE {building} TEMPLATE template0"),
+    )
+    .await;
     fill(&cluster.url(&building)).await;
     operator::psql(cluster, &building, REVOKE_EXECUTE).expect_status(0);
     finish(maintenance, &building, &name).await;
@@ -105,13 +146,27 @@ async fn built(
 }
 
 async fn finish(maintenance: &mut PgConnection, building: &str, name: &str) {
-    run(maintenance, &format!("ALTER DATABASE {building} WITH ALLOW_CONNECTIONS false")).await;
-    run(maintenance, &format!("ALTER DATABASE {building} RENAME TO {name}")).await;
+    run(
+        maintenance,
+        &format!("ALTER DATABASE {building} WITH ALLOW_CONNECTIONS false"),
+    )
+    .await;
+    run(
+        maintenance,
+        &format!("ALTER DATABASE {building} RENAME TO {name}"),
+    )
+    .await;
 }
 
 async fn fill(connection: &mut PgConnection, era: Era) {
-    run(connection, &format!("CREATE SCHEMA {SCHEMA}; SET search_path = {SCHEMA}")).await;
-    migrate::apply_whizbang(connection, era.shape()).await.unwrap();
+    run(
+        connection,
+        &format!("CREATE SCHEMA {SCHEMA}; SET search_path = {SCHEMA}"),
+    )
+    .await;
+    migrate::apply_whizbang(connection, era.shape())
+        .await
+        .unwrap();
     let change = folder("tests/fixtures").join(format!("era_{}.sql", era.letter()));
     if change.exists() {
         run(connection, &format!("SET search_path = {SCHEMA}, public")).await;
@@ -126,18 +181,23 @@ async fn fill(connection: &mut PgConnection, era: Era) {
 
 /// The SQL that a deploy runs to upgrade a service between two shapes.
 pub fn upgrade(from: Shape, to: Shape) -> String {
-    files_between(Some(from), to).map(|(_, text)| text).collect()
+    files_between(Some(from), to)
+        .map(|(_, text)| text)
+        .collect()
 }
 
 fn restore(cluster: &Cluster, url: &str, release: Release) {
     let dump = release.path("record.sql.gz");
     let mut script = String::new();
-    GzDecoder::new(File::open(dump).unwrap()).read_to_string(&mut script).unwrap();
+    GzDecoder::new(File::open(dump).unwrap())
+        .read_to_string(&mut script)
+        .unwrap();
     // Older releases of psql do not know the first two commands, which only guard against what a dump may smuggle in. How
     // values are compressed is the server's business, and some servers are built without lz4.
     let not_everywhere = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
-    let lines =
-        script.split_inclusive('\n').filter(|line| !not_everywhere.iter().any(|word| line.contains(word)));
+    let lines = script
+        .split_inclusive('\n')
+        .filter(|line| !not_everywhere.iter().any(|word| line.contains(word)));
     let script: String = lines.collect();
     let mut psql = Command::new(cluster.psql())
         .args(["-X", "-q", "-1", "-v", "ON_ERROR_STOP=1", "-d", url])
@@ -145,16 +205,27 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
         .stdout(Stdio::null())
         .spawn()
         .unwrap();
-    psql.stdin.take().unwrap().write_all(script.as_bytes()).unwrap();
-    assert!(psql.wait().unwrap().success(), "the record of {release:?} cannot be restored");
+    psql.stdin
+        .take()
+        .unwrap()
+        .write_all(script.as_bytes())
+        .unwrap();
+    assert!(
+        psql.wait().unwrap().success(),
+        "the record of {release:?} cannot be restored"
+    );
 }
 
 /// All files that a template of an era depends on.
 pub fn sources() -> Vec<PathBuf> {
-    ["migrations/whizbang", "migrations/operator", "tests/fixtures"]
-        .into_iter()
-        .flat_map(|name| sql_files(&folder(name)))
-        .collect()
+    [
+        "migrations/whizbang",
+        "migrations/operator",
+        "tests/fixtures",
+    ]
+    .into_iter()
+    .flat_map(|name| sql_files(&folder(name)))
+    .collect()
 }
 
 fn folder(name: &str) -> PathBuf {
@@ -162,7 +233,9 @@ fn folder(name: &str) -> PathBuf {
 }
 
 fn sql_files(folder: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = fs::read_dir(folder) else { return Vec::new() };
+    let Ok(entries) = fs::read_dir(folder) else {
+        return Vec::new();
+    };
     let mut files: Vec<PathBuf> = entries
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "sql"))
@@ -172,8 +245,12 @@ fn sql_files(folder: &Path) -> Vec<PathBuf> {
 }
 
 async fn run_file(connection: &mut PgConnection, file: &Path) {
-    let text = fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
-    if let Err(error) = connection.execute(sqlx::raw_sql(sqlx::AssertSqlSafe(text.as_str()))).await {
+    let text =
+        fs::read_to_string(file).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
+    if let Err(error) = connection
+        .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(text.as_str())))
+        .await
+    {
         panic!("{}: {error}", file.display());
     }
 }
@@ -186,7 +263,9 @@ async fn run(connection: &mut PgConnection, sql: &str) {
 }
 
 async fn connect(url: &str) -> PgConnection {
-    PgConnection::connect_with(&PgConnectOptions::from_str(url).unwrap()).await.unwrap()
+    PgConnection::connect_with(&PgConnectOptions::from_str(url).unwrap())
+        .await
+        .unwrap()
 }
 
 async fn exists(connection: &mut PgConnection, name: &str) -> bool {

@@ -40,7 +40,12 @@ struct Screen {
 
 impl Screen {
     fn new(rows: u16, columns: u16) -> Self {
-        Self { bytes: Vec::new(), drawn: 0, emulator: vt100::Parser::new(rows, columns, 0), ended: false }
+        Self {
+            bytes: Vec::new(),
+            drawn: 0,
+            emulator: vt100::Parser::new(rows, columns, 0),
+            ended: false,
+        }
     }
 
     /// Holds back an unfinished frame, as a real terminal does, so that no test sees half of one.
@@ -48,7 +53,11 @@ impl Screen {
         self.bytes.extend_from_slice(bytes);
         // An earlier read may have ended inside an escape sequence.
         let from = self.drawn.saturating_sub(BEGIN_FRAME.len());
-        let last = |mark: &[u8]| self.bytes[from..].windows(mark.len()).rposition(|part| part == mark);
+        let last = |mark: &[u8]| {
+            self.bytes[from..]
+                .windows(mark.len())
+                .rposition(|part| part == mark)
+        };
         let complete = match last(BEGIN_FRAME) {
             Some(begin) if last(END_FRAME) < Some(begin) => self.drawn.max(from + begin),
             _ => self.bytes.len(),
@@ -60,7 +69,12 @@ impl Screen {
 
 impl Terminal {
     pub(super) fn spawn(mut command: Command, args: String, (rows, columns): (u16, u16)) -> Self {
-        let size = Winsize { ws_row: rows, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0 };
+        let size = Winsize {
+            ws_row: rows,
+            ws_col: columns,
+            ws_xpixel: 0,
+            ws_ypixel: 0,
+        };
         let pair = openpty(Some(&size), None).unwrap();
         let name = ttyname(&pair.slave).unwrap();
         command
@@ -88,19 +102,38 @@ impl Terminal {
                 }
             }
         });
-        Self { child, args, keyboard, screen, seen: 0, name }
+        Self {
+            child,
+            args,
+            keyboard,
+            screen,
+            seen: 0,
+            name,
+        }
     }
 
     pub fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
+        kill(
+            Pid::from_raw(i32::try_from(self.child.id()).unwrap()),
+            signal,
+        )
+        .unwrap();
     }
 
     /// Resizes the terminal and notifies whizbang.
     pub fn resize(&self, rows: u16, columns: u16) {
-        self.screen.0.lock().unwrap().emulator.screen_mut().set_size(rows, columns);
+        self.screen
+            .0
+            .lock()
+            .unwrap()
+            .emulator
+            .screen_mut()
+            .set_size(rows, columns);
         let (rows, columns) = (rows.to_string(), columns.to_string());
         let mut stty = Command::new("stty");
-        stty.arg("-F").arg(&self.name).args(["rows", &rows, "cols", &columns]);
+        stty.arg("-F")
+            .arg(&self.name)
+            .args(["rows", &rows, "cols", &columns]);
         assert!(stty.status().unwrap().success());
     }
 
@@ -111,8 +144,9 @@ impl Terminal {
         let (screen, changed) = &*self.screen;
         let mut screen = screen.lock().unwrap();
         loop {
-            let found =
-                screen.bytes[self.seen..].windows(text.len()).position(|part| part == text.as_bytes());
+            let found = screen.bytes[self.seen..]
+                .windows(text.len())
+                .position(|part| part == text.as_bytes());
             if let Some(position) = found {
                 self.seen += position + text.len();
                 return;
@@ -138,10 +172,16 @@ impl Terminal {
     #[track_caller]
     pub fn wait_for(&self, what: &str, condition: impl Fn(&str) -> bool) -> String {
         let (screen, changed) = &*self.screen;
-        let waits = |screen: &mut Screen| !screen.ended && !condition(&screen.emulator.screen().contents());
-        let (screen, _) = changed.wait_timeout_while(screen.lock().unwrap(), LIMIT, waits).unwrap();
+        let waits =
+            |screen: &mut Screen| !screen.ended && !condition(&screen.emulator.screen().contents());
+        let (screen, _) = changed
+            .wait_timeout_while(screen.lock().unwrap(), LIMIT, waits)
+            .unwrap();
         let text = screen.emulator.screen().contents();
-        assert!(condition(&text), "{what:?} did not appear; the screen shows:\n{text}");
+        assert!(
+            condition(&text),
+            "{what:?} did not appear; the screen shows:\n{text}"
+        );
         text
     }
 
@@ -156,13 +196,30 @@ impl Terminal {
             } else {
                 String::new()
             };
-            let flags = [(cell.bold(), ";1"), (cell.dim(), ";2"), (cell.inverse(), ";7")];
-            let flags: String =
-                flags.into_iter().filter_map(|(is_set, code)| is_set.then_some(code)).collect();
-            format!("\u{1b}[0{colour}{flags}m{}", if cell.has_contents() { cell.contents() } else { " " })
+            let flags = [
+                (cell.bold(), ";1"),
+                (cell.dim(), ";2"),
+                (cell.inverse(), ";7"),
+            ];
+            let flags: String = flags
+                .into_iter()
+                .filter_map(|(is_set, code)| is_set.then_some(code))
+                .collect();
+            format!(
+                "\u{1b}[0{colour}{flags}m{}",
+                if cell.has_contents() {
+                    cell.contents()
+                } else {
+                    " "
+                }
+            )
         };
-        let line =
-            |row| (0..columns).filter_map(|column| screen.cell(row, column)).map(cell).collect::<String>();
+        let line = |row| {
+            (0..columns)
+                .filter_map(|column| screen.cell(row, column))
+                .map(cell)
+                .collect::<String>()
+        };
         (0..rows).map(|row| line(row) + "\u{1b}[0m\n").collect()
     }
 
@@ -184,7 +241,10 @@ impl Terminal {
         while !screen.ended {
             let left = end.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                panic!("still running; the terminal shows:\n{}", String::from_utf8_lossy(&screen.bytes));
+                panic!(
+                    "still running; the terminal shows:\n{}",
+                    String::from_utf8_lossy(&screen.bytes)
+                );
             }
             screen = changed.wait_timeout(screen, left).unwrap().0;
         }
@@ -219,7 +279,10 @@ fn talks_with_a_program_that_asks() {
     terminal.send_line("ada");
     terminal.expect("<ada>");
     let output = terminal.finish();
-    assert_eq!((output.status, output.stdout.as_str()), (3, "name? ada\n<ada>\n"));
+    assert_eq!(
+        (output.status, output.stdout.as_str()),
+        (3, "name? ada\n<ada>\n")
+    );
 }
 
 #[test]
@@ -231,7 +294,10 @@ fn a_frame_appears_whole_however_it_is_split() {
         for part in output.chunks(size) {
             screen.receive(part);
             let shown = screen.emulator.screen().contents();
-            assert!(["", "old", "new"].contains(&shown.as_str()), "{shown:?} in parts of {size}");
+            assert!(
+                ["", "old", "new"].contains(&shown.as_str()),
+                "{shown:?} in parts of {size}"
+            );
         }
         assert_eq!(screen.emulator.screen().contents(), "new");
     }

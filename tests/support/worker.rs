@@ -46,7 +46,12 @@ impl Worker {
     pub async fn start(db: &TestDatabase) -> Self {
         let mut connection = db.connect().await;
         let instance = Row::live_instance().insert(&mut connection).await;
-        Self(worker::Worker::new(connection, instance, db.era().shape(), GENERATION))
+        Self(worker::Worker::new(
+            connection,
+            instance,
+            db.era().shape(),
+            GENERATION,
+        ))
     }
 
     async fn beat(&mut self, when: &str) {
@@ -73,7 +78,11 @@ impl Worker {
     pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, Link)>) {
         let mut claimed = self.claim(WorkTable::Inbox).await;
         let links = inbox_chain::run(self.connection(), era, &claimed).await;
-        claimed.retain(|id| links.iter().all(|(event, link)| event != id || *link == Link::Stored));
+        claimed.retain(|id| {
+            links
+                .iter()
+                .all(|(event, link)| event != id || *link == Link::Stored)
+        });
         (claimed, links)
     }
 
@@ -88,17 +97,31 @@ impl Worker {
     }
 
     /// Dead-letters a row, as at the cap. Returns `None` if the row is gone.
-    pub async fn dead_letter(&mut self, table: WorkTable, id: Uuid, error: Option<&str>) -> Option<Uuid> {
+    pub async fn dead_letter(
+        &mut self,
+        table: WorkTable,
+        id: Uuid,
+        error: Option<&str>,
+    ) -> Option<Uuid> {
         self.0.dead_letter(known(table), id, error).await.unwrap()
     }
 
     /// Claims rows of a table. Those past the cap become dead letters without running, and `step` decides about each of
     /// the others. Returns the rows that ran, in order.
-    pub async fn round(&mut self, table: WorkTable, mut step: impl FnMut(Uuid) -> Step) -> Vec<Uuid> {
+    pub async fn round(
+        &mut self,
+        table: WorkTable,
+        mut step: impl FnMut(Uuid) -> Step,
+    ) -> Vec<Uuid> {
         let mut ran = Vec::new();
         for id in self.claim(table).await {
             if self.past_cap(table, id).await {
-                self.dead_letter(table, id, Some("MaxAttemptsExceeded: given up by the worker")).await;
+                self.dead_letter(
+                    table,
+                    id,
+                    Some("MaxAttemptsExceeded: given up by the worker"),
+                )
+                .await;
                 continue;
             }
             ran.push(id);

@@ -77,7 +77,15 @@ pub(super) struct Group {
 impl Group {
     fn new(by: &'static str, value: impl Into<String>, count: u64) -> Self {
         let count = i64::try_from(count).unwrap_or(i64::MAX);
-        Self { by, value: value.into(), span: Span { count, ..Span::default() }, at_least: false }
+        Self {
+            by,
+            value: value.into(),
+            span: Span {
+                count,
+                ..Span::default()
+            },
+            at_least: false,
+        }
     }
 }
 
@@ -94,7 +102,9 @@ pub(super) struct JudgeOptions<'a> {
 pub(super) async fn resolve(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
     let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
     verb.begin(claim.table);
-    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), false).await.map(drop)
+    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), false)
+        .await
+        .map(drop)
 }
 
 impl Assessment {
@@ -107,12 +117,19 @@ impl Assessment {
         options: &JudgeOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
-        let mut assessment = Self { members: (ids.len() + not_ids.len()) as u64, ..Self::default() };
+        let mut assessment = Self {
+            members: (ids.len() + not_ids.len()) as u64,
+            ..Self::default()
+        };
         let forecast = verb
             .forecast(
                 tx,
                 ids,
-                Terms { overrides: options.overrides, expected, left_out: &[] },
+                Terms {
+                    overrides: options.overrides,
+                    expected,
+                    left_out: &[],
+                },
                 &BTreeSet::new(),
                 true,
             )
@@ -120,7 +137,9 @@ impl Assessment {
         assessment.judge(forecast, options, usize::MAX);
         assessment.count_subjects();
         assessment.judged = assessment.members;
-        assessment.items.extend(not_ids.iter().map(|word| malformed(word)));
+        assessment
+            .items
+            .extend(not_ids.iter().map(|word| malformed(word)));
         Ok(assessment)
     }
 
@@ -147,13 +166,22 @@ impl Assessment {
             .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count))
             .collect();
         signatures.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));
-        let signature =
-            |(signature, count): (String, i64)| Group::new("signature", signature, count.unsigned_abs());
+        let signature = |(signature, count): (String, i64)| {
+            Group::new("signature", signature, count.unsigned_abs())
+        };
         common.extend(signatures.into_iter().map(signature));
 
-        let errors =
-            seen.errors.into_iter().map(|(signature, error)| (signature.to_string(), error)).collect();
-        let mut assessment = Self { members: count, common, errors, ..Self::default() };
+        let errors = seen
+            .errors
+            .into_iter()
+            .map(|(signature, error)| (signature.to_string(), error))
+            .collect();
+        let mut assessment = Self {
+            members: count,
+            common,
+            errors,
+            ..Self::default()
+        };
         progress.begin(count);
         let (begun, mut from) = (Clock::now(), i32::MIN);
         while begun.elapsed() <= TIME_LIMIT {
@@ -163,16 +191,28 @@ impl Assessment {
             }
             from = next;
             verb.begin(claim.table);
-            let terms = Terms { overrides: options.overrides, ..Terms::default() };
-            let forecast =
-                verb.forecast(tx, &claim.ids, terms, &assessment.ready_letters, count <= FEW as u64).await?;
+            let terms = Terms {
+                overrides: options.overrides,
+                ..Terms::default()
+            };
+            let forecast = verb
+                .forecast(
+                    tx,
+                    &claim.ids,
+                    terms,
+                    &assessment.ready_letters,
+                    count <= FEW as u64,
+                )
+                .await?;
             assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);
         }
         if verb.action() == Action::Replay {
             assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
             let warnings = bulk::warnings(tx).await?.into_iter();
-            assessment.common_warnings = warnings.map(|(what, count)| (what, count.unsigned_abs())).collect();
+            assessment.common_warnings = warnings
+                .map(|(what, count)| (what, count.unsigned_abs()))
+                .collect();
         }
         Ok(assessment)
     }
@@ -187,16 +227,28 @@ impl Assessment {
         progress: &Progress,
     ) -> Result<Self> {
         let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
-        let mut assessment =
-            Self { members: count, common: grouped(&Kinds::new(), count), ..Self::default() };
+        let mut assessment = Self {
+            members: count,
+            common: grouped(&Kinds::new(), count),
+            ..Self::default()
+        };
         progress.begin(count);
         let begun = Clock::now();
-        let portions =
-            matches.iter().flat_map(|claim| claim.ids.chunks(PORTION as usize).map(|ids| (claim.table, ids)));
+        let portions = matches.iter().flat_map(|claim| {
+            claim
+                .ids
+                .chunks(PORTION as usize)
+                .map(|ids| (claim.table, ids))
+        });
         for (table, ids) in portions.take_while(|_| begun.elapsed() <= TIME_LIMIT) {
             verb.begin(table);
-            let terms = Terms { overrides: options.overrides, ..Terms::default() };
-            let forecast = verb.forecast(tx, ids, terms, &assessment.ready_letters, true).await?;
+            let terms = Terms {
+                overrides: options.overrides,
+                ..Terms::default()
+            };
+            let forecast = verb
+                .forecast(tx, ids, terms, &assessment.ready_letters, true)
+                .await?;
             assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);
         }
@@ -217,7 +269,11 @@ impl Assessment {
             (None, _) => return Ok(None),
         };
         let members = common[0].span.count.unsigned_abs();
-        Ok(Some(Self { members, common, ..Self::default() }))
+        Ok(Some(Self {
+            members,
+            common,
+            ..Self::default()
+        }))
     }
 
     /// Groups named items by type and error, like the members of a plan.
@@ -233,18 +289,39 @@ impl Assessment {
         for (by, counts) in [("type", types), ("signature", signatures)] {
             let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
             counts.sort_by_key(|(_, count)| Reverse(*count));
-            self.common.extend(counts.into_iter().map(|(value, count)| Group::new(by, value, count)));
+            self.common.extend(
+                counts
+                    .into_iter()
+                    .map(|(value, count)| Group::new(by, value, count)),
+            );
         }
     }
 
     /// Adds a batch of items, and keeps up to `most` outcomes in total.
-    fn judge(&mut self, Forecast { items, subjects }: Forecast, options: &JudgeOptions<'_>, most: usize) {
-        let JudgeOptions { overrides, trial, asked } = options;
-        self.subjects.extend(subjects.into_iter().map(|(id, subject)| (id.to_string(), subject)));
+    fn judge(
+        &mut self,
+        Forecast { items, subjects }: Forecast,
+        options: &JudgeOptions<'_>,
+        most: usize,
+    ) {
+        let JudgeOptions {
+            overrides,
+            trial,
+            asked,
+        } = options;
+        self.subjects.extend(
+            subjects
+                .into_iter()
+                .map(|(id, subject)| (id.to_string(), subject)),
+        );
         for item in &items {
             self.judged += 1;
             let tried = trial.outcome(item.named).filter(|_| item.ready(overrides));
-            let granted_by_yes = if *asked { granted_by_yes(item, overrides) } else { Vec::new() };
+            let granted_by_yes = if *asked {
+                granted_by_yes(item, overrides)
+            } else {
+                Vec::new()
+            };
             let mut outcome = match tried {
                 Some(tried) => tried.clone(),
                 None if item.ready(overrides) || !granted_by_yes.is_empty() => {
@@ -253,8 +330,10 @@ impl Assessment {
                 None => refused(item, overrides),
             };
             if !granted_by_yes.is_empty() {
-                let against: Vec<String> =
-                    item.standing(overrides).map(|found| found.message.clone()).collect();
+                let against: Vec<String> = item
+                    .standing(overrides)
+                    .map(|found| found.message.clone())
+                    .collect();
                 if self.with_a_yes.0 == 0 {
                     self.with_a_yes.1 = against.join("; ");
                 }
@@ -265,19 +344,26 @@ impl Assessment {
             if outcome.result == ItemResult::Done {
                 self.ready_letters.extend(item.dead_letter_id());
                 // An operator who overrides with a flag gets the same explanation as one who is prompted.
-                let allowed: Vec<String> =
-                    item.overridden(overrides).map(|found| found.message.clone()).collect();
-                self.warnings.add(item.named, item.warnings.iter().chain(&allowed));
+                let allowed: Vec<String> = item
+                    .overridden(overrides)
+                    .map(|found| found.message.clone())
+                    .collect();
+                self.warnings
+                    .add(item.named, item.warnings.iter().chain(&allowed));
                 outcome.warnings.extend(allowed);
             }
             if tried.is_some_and(|tried| tried.result != ItemResult::Done) {
                 let code = outcome.code.as_deref().unwrap_or_default();
-                *self.tried.entry(format!("{code}: {}", outcome.message)).or_default() += 1;
+                *self
+                    .tried
+                    .entry(format!("{code}: {}", outcome.message))
+                    .or_default() += 1;
             } else {
                 self.requirements.add(item, overrides);
                 self.count_objections(item, overrides, *asked);
             }
-            self.refused.extend((outcome.result != ItemResult::Done).then_some(item.named));
+            self.refused
+                .extend((outcome.result != ItemResult::Done).then_some(item.named));
             if self.items.len() < most {
                 self.items.push(outcome);
             }
@@ -297,7 +383,10 @@ impl Assessment {
                 None => String::new(),
             };
             let first = || (0, Example::new(&objection.message));
-            let (count, example) = self.objections.entry((objection.code, flag)).or_insert_with(first);
+            let (count, example) = self
+                .objections
+                .entry((objection.code, flag))
+                .or_insert_with(first);
             *count += 1;
             example.add(&objection.message);
         }
@@ -332,7 +421,10 @@ impl Assessment {
             1 => "; 1 will be skipped".to_owned(),
             left => format!("; {left} will be skipped"),
         };
-        format!("{} matched, {anyway} can be {past}{allowed}{left}", self.members)
+        format!(
+            "{} matched, {anyway} can be {past}{allowed}{left}",
+            self.members
+        )
     }
 
     /// The message of an item, prefixed with its type and error.
@@ -344,7 +436,10 @@ impl Assessment {
     }
 
     pub fn requirements(&self) -> Requirements {
-        Requirements { ready: self.ready_at_most(), ..self.requirements.clone() }
+        Requirements {
+            ready: self.ready_at_most(),
+            ..self.requirements.clone()
+        }
     }
 
     /// The rows of the `plan` report.
@@ -356,12 +451,22 @@ impl Assessment {
         lines.extend(objections.map(|((code, flag), (count, _))| {
             judged(Group::new("objection", format!("{code}{flag}"), *count))
         }));
-        lines.extend(self.tried.iter().map(|(what, count)| Group::new("objection", what.clone(), *count)));
+        lines.extend(
+            self.tried
+                .iter()
+                .map(|(what, count)| Group::new("objection", what.clone(), *count)),
+        );
         lines.extend(self.warnings());
         lines.push(judged(Group::new("would be done", "", self.ready())));
-        let samples = self.items.iter().filter(|item| item.result == ItemResult::Done).take(SAMPLES);
-        lines
-            .extend(samples.map(|item| Group::new("sample", format!("{}: {}", item.named, item.message), 1)));
+        let samples = self
+            .items
+            .iter()
+            .filter(|item| item.result == ItemResult::Done)
+            .take(SAMPLES);
+        lines.extend(
+            samples
+                .map(|item| Group::new("sample", format!("{}: {}", item.named, item.message), 1)),
+        );
         lines
     }
 
@@ -369,13 +474,27 @@ impl Assessment {
         let at_least = self.judged < self.members;
         let warning = |what: String, count| Group::new("warning", what, count);
         let overridden = self.overridden.iter();
-        let overridden =
-            overridden.map(|((code, flag), count)| warning(format!("{code}, overridden by {flag}"), *count));
-        let warnings = self.warnings.counted().map(|(count, what)| warning(what, count));
-        let exact = self.common_warnings.iter().map(|(what, count)| warning(what.clone(), *count));
+        let overridden = overridden
+            .map(|((code, flag), count)| warning(format!("{code}, overridden by {flag}"), *count));
+        let warnings = self
+            .warnings
+            .counted()
+            .map(|(count, what)| warning(what, count));
+        let exact = self
+            .common_warnings
+            .iter()
+            .map(|(what, count)| warning(what.clone(), *count));
         let judged: Vec<Group> = warnings.map(|line| Group { at_least, ..line }).collect();
-        let statuses = self.statuses.iter().map(|(what, count)| warning(what.clone(), count.unsigned_abs()));
-        overridden.map(|line| Group { at_least, ..line }).chain(statuses).chain(exact).chain(judged).collect()
+        let statuses = self
+            .statuses
+            .iter()
+            .map(|(what, count)| warning(what.clone(), count.unsigned_abs()));
+        overridden
+            .map(|line| Group { at_least, ..line })
+            .chain(statuses)
+            .chain(exact)
+            .chain(judged)
+            .collect()
     }
 }
 
@@ -384,9 +503,16 @@ fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'sta
     if item.ready(overrides) {
         return Vec::new();
     }
-    let granted_by_yes: Vec<&'static str> =
-        item.standing(overrides).filter(|found| found.ask).filter_map(|found| found.flag).collect();
-    if item.ready(&[overrides, &granted_by_yes].concat()) { granted_by_yes } else { Vec::new() }
+    let granted_by_yes: Vec<&'static str> = item
+        .standing(overrides)
+        .filter(|found| found.ask)
+        .filter_map(|found| found.flag)
+        .collect();
+    if item.ready(&[overrides, &granted_by_yes].concat()) {
+        granted_by_yes
+    } else {
+        Vec::new()
+    }
 }
 
 /// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is only the total
@@ -398,15 +524,27 @@ fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
     const BY: [&str; 4] = ["all", "table", "reason", "type"];
     let mut spans: BTreeMap<(usize, String), Span> = BTreeMap::new();
     for (kind, span) in kinds {
-        let reason = kind.failure_reason.map(|number| FailureReason::from_i32(number).to_string());
+        let reason = kind
+            .failure_reason
+            .map(|number| FailureReason::from_i32(number).to_string());
         let message_type = kind.message_type.clone().unwrap_or_default();
-        let values =
-            [String::new(), table_name(&kind.source_table), reason.unwrap_or_default(), message_type];
+        let values = [
+            String::new(),
+            table_name(&kind.source_table),
+            reason.unwrap_or_default(),
+            message_type,
+        ];
         for key in values.into_iter().enumerate() {
             spans.entry(key).or_default().add(*span);
         }
     }
     let mut spans: Vec<((usize, String), Span)> = spans.into_iter().collect();
     spans.sort_by_key(|((by, _), span)| (*by, Reverse(span.count)));
-    spans.into_iter().map(|((by, value), span)| Group { span, ..Group::new(BY[by], value, 0) }).collect()
+    spans
+        .into_iter()
+        .map(|((by, value), span)| Group {
+            span,
+            ..Group::new(BY[by], value, 0)
+        })
+        .collect()
 }

@@ -38,10 +38,22 @@ pub async fn apply(
     let size = match chunk {
         Some(chunk) => chunk,
         None if pace.pauses() => CHUNK,
-        None => context.store.read(async |tx| Ok(verb.chunk(tx.capabilities()))).await?,
+        None => {
+            context
+                .store
+                .read(async |tx| Ok(verb.chunk(tx.capabilities())))
+                .await?
+        }
     };
-    let chunks = Chunks { verb, request, size };
-    context.store.progress().under_way(Some(Unfinished::Items(operation)));
+    let chunks = Chunks {
+        verb,
+        request,
+        size,
+    };
+    context
+        .store
+        .progress()
+        .under_way(Some(Unfinished::Items(operation)));
     let tally = current_totals(context, operation).await?;
     let second = SecondConnection::default();
     let (first, more_warnings) = if verb.is_shared() && pace == Pace::default() {
@@ -53,24 +65,53 @@ pub async fn apply(
         };
         tokio::join!(first, second.run(another, &chunks, tally))
     } else {
-        (do_chunks(context, &chunks, pace, tally, &second).await, Warnings::default())
+        (
+            do_chunks(context, &chunks, pace, tally, &second).await,
+            Warnings::default(),
+        )
     };
-    let Ended { tally, mut warnings, stopped } = first?;
+    let Ended {
+        tally,
+        mut warnings,
+        stopped,
+    } = first?;
     warnings.merge(more_warnings);
     context.store.progress().under_way(None);
     context.adopt_server_clock();
-    let ended = context.store.read_bare(async |tx| results(tx, operation).await).await?;
-    let run = RunResults { action: request.action, operation: Some(operation), ended, tally };
+    let ended = context
+        .store
+        .read_bare(async |tx| results(tx, operation).await)
+        .await?;
+    let run = RunResults {
+        action: request.action,
+        operation: Some(operation),
+        ended,
+        tally,
+    };
     let reported = report_run(context, run, &warnings);
     if let Some(Stop { why, at_canary }) = stopped {
-        let another = if at_canary { "   (starts with a new canary)" } else { "" };
+        let another = if at_canary {
+            "   (starts with a new canary)"
+        } else {
+            ""
+        };
         context.console.warn(&format!("stopped: {why}"));
         for (what, next, more) in [
-            ("details:", command!("operation show {operation} --outcomes"), ""),
-            ("resume: ", command!("operation resume {operation}"), another),
+            (
+                "details:",
+                command!("operation show {operation} --outcomes"),
+                "",
+            ),
+            (
+                "resume: ",
+                command!("operation resume {operation}"),
+                another,
+            ),
             ("cancel: ", command!("operation cancel {operation}"), ""),
         ] {
-            context.console.note(&format!("{what}  {}{more}", next.line()));
+            context
+                .console
+                .note(&format!("{what}  {}{more}", next.line()));
         }
     }
     reported
@@ -94,12 +135,17 @@ impl Chunks<'_> {
     ) -> Result<Option<Chunk>> {
         let (overrides, mut found) = (self.verb.overrides(), Warnings::default());
         let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-            let terms = Terms { overrides: &overrides, ..Terms::default() };
+            let terms = Terms {
+                overrides: &overrides,
+                ..Terms::default()
+            };
             let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
             found = Warnings::of(&outcomes);
             Ok(outcomes)
         };
-        let chunk = store.chunk(self.request, &super::by(self.request), window, work).await?;
+        let chunk = store
+            .chunk(self.request, &super::by(self.request), window, work)
+            .await?;
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             warnings.merge(found);
         }
@@ -137,7 +183,12 @@ async fn do_chunks(
             }
         };
         match chunks
-            .apply_next(&mut context.store, Window { from, below, size }, on_locked, &mut warnings)
+            .apply_next(
+                &mut context.store,
+                Window { from, below, size },
+                on_locked,
+                &mut warnings,
+            )
             .await
         {
             Ok(Some(done)) => {
@@ -158,9 +209,10 @@ async fn do_chunks(
                         return Err(with_resume_hints(error, operation));
                     }
                     Err(error) => error,
-                    Ok(_) => {
-                        Error::new(ExitStatus::Conflict, "another session is working on the remaining items")
-                    }
+                    Ok(_) => Error::new(
+                        ExitStatus::Conflict,
+                        "another session is working on the remaining items",
+                    ),
                 };
                 // A worker or another operator holds locks. A session that shares the operation may have finished it.
                 let now = current_totals(context, operation).await?;
@@ -182,11 +234,18 @@ async fn do_chunks(
             progress.say(&format!("{refailed} failed again"));
         }
     }
-    Ok(Ended { tally, warnings, stopped })
+    Ok(Ended {
+        tally,
+        warnings,
+        stopped,
+    })
 }
 
 async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<Tally> {
-    let totals = context.store.read_bare(async |tx| totals(tx, operation).await).await?;
+    let totals = context
+        .store
+        .read_bare(async |tx| totals(tx, operation).await)
+        .await?;
     totals.ok_or_else(|| Error::bug("the operation no longer exists"))
 }
 
@@ -196,5 +255,8 @@ pub(super) fn with_resume_hints(error: Error, operation: Uuid) -> Error {
             "resume with {}; changes that were already committed are kept",
             command!("operation resume {operation}")
         ))
-        .hint(format!("check its status with {}", command!("operation show {operation}")))
+        .hint(format!(
+            "check its status with {}",
+            command!("operation show {operation}")
+        ))
 }

@@ -38,7 +38,9 @@ pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()>
     let operation = request.operation_id;
     let held = context.store.reserve(request, &by(request)).await;
     let held = held.map_err(|error| with_resume_hints(error, operation))?;
-    context.console.note(&format!("dead letters held for this operation, even across deploys: {held}"));
+    context.console.note(&format!(
+        "dead letters held for this operation, even across deploys: {held}"
+    ));
     Ok(())
 }
 

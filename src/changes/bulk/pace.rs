@@ -80,14 +80,21 @@ pub fn parse_percent(text: &str) -> Result<u32, String> {
 
 /// Whether the action lets messages run, so that there are outcomes to watch.
 pub fn lets_run(action: Action) -> bool {
-    matches!(action, Action::Replay | Action::Retry | Action::Unpark | Action::Release)
+    matches!(
+        action,
+        Action::Replay | Action::Retry | Action::Unpark | Action::Release
+    )
 }
 
 impl PaceFlags {
     /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs no messages.
     pub fn pace(&self, action: Action, recorded: &Value) -> Result<Pace> {
         let recorded = Pace::recorded(recorded);
-        let canary = if self.no_canary { None } else { self.canary.or(recorded.canary) };
+        let canary = if self.no_canary {
+            None
+        } else {
+            self.canary.or(recorded.canary)
+        };
         let pace = Pace {
             rate: self.rate.or(recorded.rate),
             max_waiting: self.max_waiting.or(recorded.max_waiting),
@@ -108,7 +115,10 @@ impl PaceFlags {
 
     /// Whether a limit is below `count`, so that these items must not be changed in one transaction.
     pub fn holds_back(&self, count: usize) -> bool {
-        [self.canary, self.rate, self.max_waiting].into_iter().flatten().any(|limit| (limit as usize) < count)
+        [self.canary, self.rate, self.max_waiting]
+            .into_iter()
+            .flatten()
+            .any(|limit| (limit as usize) < count)
     }
 
     /// The given flags that act only between two transactions.
@@ -120,7 +130,9 @@ impl PaceFlags {
             ("--canary-wait", self.canary_wait.is_some()),
             ("--stop-on-refailure", self.stop_on_refailure.is_some()),
         ];
-        flags.into_iter().filter_map(|(flag, given)| given.then_some(flag))
+        flags
+            .into_iter()
+            .filter_map(|(flag, given)| given.then_some(flag))
     }
 
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded by mistake.
@@ -156,7 +168,11 @@ impl Pace {
 
     pub fn warn_of_unused(&self, console: &mut Console) {
         let unused = self.canary.is_none() && self.canary_wait.is_some();
-        warn_of_unused(console, unused.then_some("--canary-wait"), "without --canary");
+        warn_of_unused(
+            console,
+            unused.then_some("--canary-wait"),
+            "without --canary",
+        );
     }
 
     pub fn parameters(&self) -> Value {
@@ -168,8 +184,11 @@ impl Pace {
     }
 
     fn recorded(parameters: &Value) -> Self {
-        let number =
-            |name: &str| parameters["pace"][name].as_u64().and_then(|number| u32::try_from(number).ok());
+        let number = |name: &str| {
+            parameters["pace"][name]
+                .as_u64()
+                .and_then(|number| u32::try_from(number).ok())
+        };
         Self {
             rate: number("rate"),
             max_waiting: number("max_waiting"),
@@ -187,7 +206,8 @@ impl Pace {
     }
 
     fn refailure(&self) -> Option<u32> {
-        self.stop_on_refailure.or(self.canary.map(|_| DEFAULT_REFAILURE_PERCENT))
+        self.stop_on_refailure
+            .or(self.canary.map(|_| DEFAULT_REFAILURE_PERCENT))
     }
 }
 
@@ -200,7 +220,10 @@ pub struct Stop {
 
 impl Stop {
     fn of(why: String) -> Self {
-        Self { why, at_canary: false }
+        Self {
+            why,
+            at_canary: false,
+        }
     }
 }
 
@@ -268,13 +291,20 @@ impl Pacer {
         }
         let below = match self.run_canary(context).await? {
             Ok(below) => below,
-            Err(stop) => return Ok(Err(Stop { at_canary: true, ..stop })),
+            Err(stop) => {
+                return Ok(Err(Stop {
+                    at_canary: true,
+                    ..stop
+                }));
+            }
         };
         if let Some(stop) = self.watch(context).await? {
             return Ok(Err(stop));
         }
         self.wait_for_backlog(context).await?;
-        let Some(rate) = self.pace.rate else { return Ok(Ok((chunk, below))) };
+        let Some(rate) = self.pace.rate else {
+            return Ok(Ok((chunk, below)));
+        };
         let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
         tokio::time::sleep(due.saturating_sub(self.begun.elapsed())).await;
         Ok(Ok((chunk.min(rate), below)))
@@ -286,8 +316,13 @@ impl Pacer {
 
     /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
     async fn drifted(&mut self, context: &mut Context<'_>, tally: Tally) -> Result<Option<Stop>> {
-        let (Some(most), operation) = (self.pace.max_drift, self.operation) else { return Ok(None) };
-        let found = context.store.read_bare(async |tx| bulk::operation(tx, operation).await).await?;
+        let (Some(most), operation) = (self.pace.max_drift, self.operation) else {
+            return Ok(None);
+        };
+        let found = context
+            .store
+            .read_bare(async |tx| bulk::operation(tx, operation).await)
+            .await?;
         let expected = found.as_ref().map_or(0.0, Operation::expected_refusals);
         let (not_done, matched) = (tally.skipped + tally.failed, tally.matched());
         let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
@@ -308,7 +343,10 @@ impl Pacer {
         let mut since = None;
         while !self.passed {
             let below = self.below;
-            let canary = context.store.read_bare(async |tx| bulk::canary(tx, operation, below).await).await?;
+            let canary = context
+                .store
+                .read_bare(async |tx| bulk::canary(tx, operation, below).await)
+                .await?;
             if std::mem::take(&mut self.pace.new_canary) {
                 // After a takeover, the latest canary may be this run's own, so it still has to be judged.
                 self.below = if self.is_takeover { 0 } else { canary.first };
@@ -334,11 +372,17 @@ impl Pacer {
                 .store
                 .read(async |tx| outcomes::of_operation(tx, operation, Some(below)).await)
                 .await?;
-            let refailed = became.iter().filter(|became| became.fate.refailed()).count();
+            let refailed = became
+                .iter()
+                .filter(|became| became.fate.refailed())
+                .count();
             let waiting = became.iter().filter(|became| became.fate.waits()).count();
             self.refailed = Some(refailed);
             if let Some(stop) = self.too_many(refailed, became.len(), 1) {
-                let Some(first) = became.first().filter(|_| self.done == 0 && !self.is_takeover) else {
+                let Some(first) = became
+                    .first()
+                    .filter(|_| self.done == 0 && !self.is_takeover)
+                else {
                     return Ok(Err(stop));
                 };
                 self.below = first.ordinal;
@@ -351,7 +395,9 @@ impl Pacer {
             // Messages that were handed to the service run only when it gets to them.
             let handed_over = became
                 .iter()
-                .filter(|became| became.fate.waits() && became.evidence == Some(Evidence::DeadLetter))
+                .filter(|became| {
+                    became.fate.waits() && became.evidence == Some(Evidence::DeadLetter)
+                })
                 .count() as u64;
             if handed_over > 0 && self.pace.canary_wait.is_none() {
                 wait = wait.max(longest_wait(handed_over) + CANARY_WAIT);
@@ -386,19 +432,30 @@ impl Pacer {
 
     /// Periodically checks whether too many messages failed again.
     async fn watch(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
-        if self.pace.refailure().is_none() || self.baseline.is_some() && self.watched.elapsed() < WATCH {
+        if self.pace.refailure().is_none()
+            || self.baseline.is_some() && self.watched.elapsed() < WATCH
+        {
             return Ok(None);
         }
         let operation = self.operation;
         let begun = Clock::now();
-        let became = context.store.read(async |tx| outcomes::of_operation(tx, operation, None).await).await?;
+        let became = context
+            .store
+            .read(async |tx| outcomes::of_operation(tx, operation, None).await)
+            .await?;
         // The slower the check, the less often it runs.
         self.watched = Clock::now() + begun.elapsed() * 4;
-        let refailed = became.iter().filter(|became| became.fate.refailed()).count();
+        let refailed = became
+            .iter()
+            .filter(|became| became.fate.refailed())
+            .count();
         let settled = became.iter().filter(|became| !became.fate.waits()).count();
         self.refailed = Some(refailed);
-        let (refailed_before, settled_before) =
-            *self.baseline.get_or_insert(if self.is_takeover { (0, 0) } else { (refailed, settled) });
+        let (refailed_before, settled_before) = *self.baseline.get_or_insert(if self.is_takeover {
+            (0, 0)
+        } else {
+            (refailed, settled)
+        });
         let refailed = refailed.saturating_sub(refailed_before);
         Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
     }
@@ -414,15 +471,22 @@ impl Pacer {
 
     /// Pauses while the backlog exceeds `--max-waiting`.
     async fn wait_for_backlog(&mut self, context: &mut Context<'_>) -> Result<()> {
-        let Some(most) = self.pace.max_waiting.map(i64::from) else { return Ok(()) };
+        let Some(most) = self.pace.max_waiting.map(i64::from) else {
+            return Ok(());
+        };
         loop {
-            let waiting = context.store.read(async |tx| bulk::waiting(tx, most + 1).await).await?;
+            let waiting = context
+                .store
+                .read(async |tx| bulk::waiting(tx, most + 1).await)
+                .await?;
             if waiting <= most {
                 self.paused = false;
                 return Ok(());
             }
             if !std::mem::replace(&mut self.paused, true) {
-                context.console.note(&format!("paused: the service has more than {most} messages waiting"));
+                context.console.note(&format!(
+                    "paused: the service has more than {most} messages waiting"
+                ));
             }
             tokio::time::sleep(POLL).await;
         }
@@ -444,21 +508,53 @@ mod tests {
         };
         let planned = flags.pace(Action::Replay, &Value::Null).unwrap();
         let recorded = json!({"pace": planned.parameters()});
-        let planned = Pace { new_canary: false, ..planned };
-        assert_eq!(PaceFlags::default().pace(Action::Replay, &recorded).unwrap(), planned);
-        let faster = PaceFlags { rate: Some(900), ..PaceFlags::default() };
-        assert_eq!(faster.pace(Action::Replay, &recorded).unwrap(), Pace { rate: Some(900), ..planned });
-        let without = PaceFlags { no_canary: true, ..PaceFlags::default() };
-        assert_eq!(without.pace(Action::Replay, &recorded).unwrap().canary, None);
+        let planned = Pace {
+            new_canary: false,
+            ..planned
+        };
+        assert_eq!(
+            PaceFlags::default()
+                .pace(Action::Replay, &recorded)
+                .unwrap(),
+            planned
+        );
+        let faster = PaceFlags {
+            rate: Some(900),
+            ..PaceFlags::default()
+        };
+        assert_eq!(
+            faster.pace(Action::Replay, &recorded).unwrap(),
+            Pace {
+                rate: Some(900),
+                ..planned
+            }
+        );
+        let without = PaceFlags {
+            no_canary: true,
+            ..PaceFlags::default()
+        };
+        assert_eq!(
+            without.pace(Action::Replay, &recorded).unwrap().canary,
+            None
+        );
         assert!(flags.pace(Action::Hold, &Value::Null).is_err());
     }
 
     #[test]
     fn percentages_and_rates_parse_with_or_without_a_unit() {
         assert_eq!(
-            (parse_percent("5%"), parse_percent("0"), parse_rate("200/s"), parse_rate("7")),
+            (
+                parse_percent("5%"),
+                parse_percent("0"),
+                parse_rate("200/s"),
+                parse_rate("7")
+            ),
             (Ok(5), Ok(0), Ok(200), Ok(7))
         );
-        assert!(parse_percent("101%").is_err() && parse_percent("-1").is_err() && parse_rate("0").is_err());
+        assert!(
+            parse_percent("101%").is_err()
+                && parse_percent("-1").is_err()
+                && parse_rate("0").is_err()
+        );
     }
 }

@@ -50,10 +50,17 @@ impl SecondConnection {
             return warnings;
         }
         let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
-        let mut window = Window { from, below: None, size: chunks.size };
+        let mut window = Window {
+            from,
+            below: None,
+            size: chunks.size,
+        };
         while !self.stopped.get() {
             let begun = Instant::now();
-            match chunks.apply_next(&mut store, window, OnLocked::Defer, &mut warnings).await {
+            match chunks
+                .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
+                .await
+            {
                 Ok(Some(done)) => window.from = done.next,
                 Ok(None) | Err(_) => break,
             }
@@ -62,7 +69,11 @@ impl SecondConnection {
             let lately = worked.max(IDLE_AFTER);
             // Leave most of the time to the service's workers. On two cores they would otherwise lose a quarter of
             // their throughput.
-            if store.read_bare(async |tx| instances::others_work(tx, lately).await).await.unwrap_or(true) {
+            if store
+                .read_bare(async |tx| instances::others_work(tx, lately).await)
+                .await
+                .unwrap_or(true)
+            {
                 let _ = tokio::time::timeout(2 * worked, self.ended.notified()).await;
             }
         }

@@ -29,9 +29,16 @@ const COLUMNS: &[Field<ItemRow>] = &[
         "the id as specified; `-o ids` prints only items that are done (in a preview, pending)",
     )
     .shows(|item| item.outcome.named.as_str().into()),
-    Column::new("action", "the requested action").wide().shows(|item| item.action.name().into()),
-    Column::new("table", "outbox, inbox, perspective or broker")
-        .shows(|item| item.outcome.target.as_ref().map(|target| target.source_table.clone()).into()),
+    Column::new("action", "the requested action")
+        .wide()
+        .shows(|item| item.action.name().into()),
+    Column::new("table", "outbox, inbox, perspective or broker").shows(|item| {
+        item.outcome
+            .target
+            .as_ref()
+            .map(|target| target.source_table.clone())
+            .into()
+    }),
     Column::new(
         "result",
         "done, skipped, failed or pending; in a preview, pending means the item would be changed",
@@ -40,27 +47,54 @@ const COLUMNS: &[Field<ItemRow>] = &[
     .shows(|item| item.outcome.result.name().into()),
     Column::new("code", "stable code for why the item was not changed")
         .shows(|item| item.outcome.code.clone().into()),
-    Column::new("message_id", "the message id (event_work_id for a perspective event)")
-        .wide()
-        .shows(|item| item.outcome.target.as_ref().map(|target| target.message_id).into()),
+    Column::new(
+        "message_id",
+        "the message id (event_work_id for a perspective event)",
+    )
+    .wide()
+    .shows(|item| {
+        item.outcome
+            .target
+            .as_ref()
+            .map(|target| target.message_id)
+            .into()
+    }),
     Column::new("dead_letter_id", "the dead letter id, if any")
         .wide()
-        .shows(|item| item.outcome.target.as_ref().and_then(|target| target.dead_letter_id).into()),
+        .shows(|item| {
+            item.outcome
+                .target
+                .as_ref()
+                .and_then(|target| target.dead_letter_id)
+                .into()
+        }),
     Column::new("stream_id", "the stream id")
         .wide()
-        .shows(|item| item.outcome.target.as_ref().and_then(|target| target.stream_id).into()),
-    Column::new("lost", "columns of a replayed row that could not be restored")
+        .shows(|item| {
+            item.outcome
+                .target
+                .as_ref()
+                .and_then(|target| target.stream_id)
+                .into()
+        }),
+    Column::new(
+        "lost",
+        "columns of a replayed row that could not be restored",
+    )
+    .wide()
+    .shows(|item| lost(&item.outcome)),
+    Column::new("after", "the state of the row after the change")
         .wide()
-        .shows(|item| lost(&item.outcome)),
-    Column::new("after", "the state of the row after the change").wide().shows(|item| {
-        match &item.outcome.after {
+        .shows(|item| match &item.outcome.after {
             Value::Null => Cell::None,
             after => Cell::Json(after.clone()),
-        }
-    }),
-    Column::new("warnings", "warnings about the item (printed to standard error with table output)")
-        .wide()
-        .shows(|item| Cell::List(item.outcome.warnings.clone())),
+        }),
+    Column::new(
+        "warnings",
+        "warnings about the item (printed to standard error with table output)",
+    )
+    .wide()
+    .shows(|item| Cell::List(item.outcome.warnings.clone())),
     Column::new("message", "what was done, or why the item was not changed")
         .whole()
         .shows(|item| item.outcome.message.as_str().into()),
@@ -77,7 +111,10 @@ const TOTALS: &[(&str, &str)] = &[
     ("matched", "items: done + skipped + failed + pending"),
     ("done", "items changed"),
     ("skipped", "items skipped because of their state"),
-    ("failed", "ids that match no row or several rows, and rows the server refused to change"),
+    (
+        "failed",
+        "ids that match no row or several rows, and rows the server refused to change",
+    ),
     ("pending", "in a preview: items that would be changed"),
 ];
 
@@ -150,15 +187,22 @@ pub static RESULTS: Kind<ResultRow> = Kind {
     version: 1,
     doc: "Items of an operation, grouped by result",
     columns: &[
-        Column::new("operation_id", "the operation id").wide().shows(|row| row.operation.into()),
+        Column::new("operation_id", "the operation id")
+            .wide()
+            .shows(|row| row.operation.into()),
         Column::new("result", "done, skipped, failed or pending")
             .shows(|row| row.ended.result.clone().into()),
         Column::new("code", "stable code for why the items were not changed")
             .shows(|row| row.ended.code.clone().into()),
-        Column::new("count", "number of items").right().shows(|row| row.ended.count.into()),
-        Column::new("message", "what was done to the first item, or why it was not changed")
-            .whole()
-            .shows(|row| row.ended.message.clone().into()),
+        Column::new("count", "number of items")
+            .right()
+            .shows(|row| row.ended.count.into()),
+        Column::new(
+            "message",
+            "what was done to the first item, or why it was not changed",
+        )
+        .whole()
+        .shows(|row| row.ended.message.clone().into()),
     ],
     id: "operation_id",
     shape: Shape::Advice,
@@ -170,8 +214,14 @@ pub static RESULTS: Kind<ResultRow> = Kind {
         ("action", "the requested action"),
         ("matched", "items: done + skipped + failed + pending"),
         ("done", "items changed"),
-        ("skipped", "items skipped because of their state, or because the operation was cancelled"),
-        ("failed", "ids that match no row or several rows, and rows the server refused to change"),
+        (
+            "skipped",
+            "items skipped because of their state, or because the operation was cancelled",
+        ),
+        (
+            "failed",
+            "ids that match no row or several rows, and rows the server refused to change",
+        ),
         ("pending", "items remaining"),
         (
             "warnings",
@@ -184,5 +234,7 @@ pub static RESULTS: Kind<ResultRow> = Kind {
 fn lost(outcome: &Outcome) -> Cell {
     let names = outcome.after.get("lost").and_then(Value::as_array);
     let text = |name: &Value| name.as_str().map(str::to_owned);
-    names.map_or(Cell::None, |names| Cell::List(names.iter().filter_map(text).collect()))
+    names.map_or(Cell::None, |names| {
+        Cell::List(names.iter().filter_map(text).collect())
+    })
 }

@@ -41,7 +41,11 @@ fn lists_items(assessment: &Assessment, wide: bool) -> bool {
 ///
 /// Machine formats and `--columns` keep the shapes of version 0.1.0, which differ between ids (`named`) and filters.
 fn one_by_one(layout: &Layout, named: bool, items: usize) -> bool {
-    if is_for_people(layout) { items <= FEW } else { named }
+    if is_for_people(layout) {
+        items <= FEW
+    } else {
+        named
+    }
 }
 
 /// Whether the output is for a person who did not give `--columns`.
@@ -70,13 +74,18 @@ fn reason(group: &ResultGroup) -> String {
 
 /// Prints the warnings of the items that are, or would be, changed.
 fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
-    let changed =
-        outcomes.iter().filter(|outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending));
+    let changed = outcomes
+        .iter()
+        .filter(|outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending));
     let mut warnings = Warnings::default();
-    changed.clone().for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
+    changed
+        .clone()
+        .for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
     match outcomes {
         // There is no need to say which item is meant.
-        [_] => changed.flat_map(|outcome| &outcome.warnings).for_each(|warning| console.warn(warning)),
+        [_] => changed
+            .flat_map(|outcome| &outcome.warnings)
+            .for_each(|warning| console.warn(warning)),
         _ => warnings.lines().for_each(|line| console.warn(&line)),
     }
 }
@@ -94,12 +103,21 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
         }
         warn_of_items(console, &assessment.items);
     } else {
-        assessment.common().iter().for_each(|line| console.note(&format!("  {line}")));
-        assessment.warning_lines(wide).iter().for_each(|line| console.warn(line));
+        assessment
+            .common()
+            .iter()
+            .for_each(|line| console.note(&format!("  {line}")));
+        assessment
+            .warning_lines(wide)
+            .iter()
+            .for_each(|line| console.warn(line));
     }
     console.note(&assessment.numbers(action.past()));
     if !lists_items(assessment, wide) {
-        assessment.skip_reasons(wide).iter().for_each(|line| console.note(&format!("  {line}")));
+        assessment
+            .skip_reasons(wide)
+            .iter()
+            .for_each(|line| console.note(&format!("  {line}")));
     }
 }
 
@@ -112,11 +130,19 @@ pub(super) enum Stage {
 
 impl Stage {
     pub fn of(flags: &ChangeFlags) -> Self {
-        if flags.dry_run { Self::Preview } else { Self::Result }
+        if flags.dry_run {
+            Self::Preview
+        } else {
+            Self::Result
+        }
     }
 
     pub fn kind(self) -> &'static Kind<ItemRow> {
-        if self == Self::Preview { &PREVIEW } else { &KIND }
+        if self == Self::Preview {
+            &PREVIEW
+        } else {
+            &KIND
+        }
     }
 }
 
@@ -132,32 +158,60 @@ pub(super) struct ItemReport<'a> {
 
 impl<'a> ItemReport<'a> {
     pub fn new(action: Action, stage: Stage, settled: &'a Settled) -> Self {
-        Self { action, stage, settled, overrides: &[], warn: true }
+        Self {
+            action,
+            stage,
+            settled,
+            overrides: &[],
+            warn: true,
+        }
     }
 
     /// Prints a result item by item, or in groups if there are many. `named` means that ids selected the items.
     pub fn print_or_summarize(&self, context: &mut Context<'_>, named: bool) -> Result<Conclusion> {
-        let Self { action, settled, .. } = *self;
+        let Self {
+            action, settled, ..
+        } = *self;
         if one_by_one(context.console.layout(), named, settled.outcomes.len()) {
             return self.print(context);
         }
         let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
         let ended = group_outcomes(&settled.outcomes, is_for_people(context.console.layout()));
-        let run = RunResults { action, operation: recorded, ended, tally: settled.tally() };
+        let run = RunResults {
+            action,
+            operation: recorded,
+            ended,
+            tally: settled.tally(),
+        };
         report_run(context, run, &Warnings::of(&settled.outcomes))
     }
 
     /// If standard output fails, the notes still go to standard error, and the error (74) says whether the change was
     /// made.
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let Self { action, stage, settled, overrides, warn } = *self;
+        let Self {
+            action,
+            stage,
+            settled,
+            overrides,
+            warn,
+        } = *self;
         let (is_preview, changed) = (stage == Stage::Preview, settled.tally());
         let settled = &as_reported(settled);
-        let touched = |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
+        let touched =
+            |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
         // The next command of a pipe must not act on what this one left alone.
         let only_touched = context.console.layout().format == Format::Ids;
-        let shown = settled.outcomes.iter().filter(|outcome| !only_touched || touched(outcome));
-        let rows: Vec<_> = shown.map(|outcome| ItemRow { action, outcome: outcome.clone() }).collect();
+        let shown = settled
+            .outcomes
+            .iter()
+            .filter(|outcome| !only_touched || touched(outcome));
+        let rows: Vec<_> = shown
+            .map(|outcome| ItemRow {
+                action,
+                outcome: outcome.clone(),
+            })
+            .collect();
         // A change without items is not recorded, so it has no operation id.
         let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
         let mut summary = Summary::new();
@@ -167,18 +221,37 @@ impl<'a> ItemReport<'a> {
         summary.insert("action".to_owned(), json!(action.name()));
         summary.insert("overrides".to_owned(), json!(overrides));
         let tally = settled.tally();
-        summary.extend(tally.fields().into_iter().map(|(key, value)| (key.to_owned(), value)));
+        summary.extend(
+            tally
+                .fields()
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value)),
+        );
         let written = context.console.emit(stage.kind(), &rows, None, &summary);
         if warn && context.console.layout().is_for_people() {
             warn_of_items(context.console, &settled.outcomes);
         }
-        let subtotals = Subtotals::of(settled.outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
-        context.console.note(&totals(action.name(), tally, subtotals, is_preview));
+        let subtotals = Subtotals::of(
+            settled
+                .outcomes
+                .iter()
+                .map(|outcome| (outcome.code.as_deref(), 1)),
+        );
+        context
+            .console
+            .note(&totals(action.name(), tally, subtotals, is_preview));
         if is_preview {
             written?;
-            return Ok(previewed(changed.pending, changed.skipped + changed.failed, &settled.outcomes).into());
+            return Ok(previewed(
+                changed.pending,
+                changed.skipped + changed.failed,
+                &settled.outcomes,
+            )
+            .into());
         }
-        let Some(operation) = recorded else { return written.map(|()| ExitStatus::Ok.into()) };
+        let Some(operation) = recorded else {
+            return written.map(|()| ExitStatus::Ok.into());
+        };
         follow_up(context.console, action, operation, changed);
         written.map_err(|error| unwritten(error, operation, changed))?;
         Ok(made(operation, changed))
@@ -186,15 +259,25 @@ impl<'a> ItemReport<'a> {
 }
 
 fn made(operation: Uuid, tally: Tally) -> Conclusion {
-    Conclusion { made: (tally.done > 0).then_some(operation), ..status(tally).into() }
+    Conclusion {
+        made: (tally.done > 0).then_some(operation),
+        ..status(tally).into()
+    }
 }
 
 /// Adds to an output error whether the change was made.
 fn unwritten(error: Error, operation: Uuid, tally: Tally) -> Error {
-    let what = if tally.done > 0 { "the change was made" } else { "nothing was changed" };
+    let what = if tally.done > 0 {
+        "the change was made"
+    } else {
+        "nothing was changed"
+    };
     error
         .with_message(format!("{what}, but the report could not be written"))
-        .hint(format!("run {} to see the result for each item", command!("audit show {operation}")))
+        .hint(format!(
+            "run {} to see the result for each item",
+            command!("audit show {operation}")
+        ))
 }
 
 /// The results of a run of an operation, which may have stopped early.
@@ -215,28 +298,52 @@ pub(super) fn report_run(
     run: RunResults,
     warnings: &Warnings,
 ) -> Result<Conclusion> {
-    let RunResults { action, operation, mut ended, tally: changed } = run;
+    let RunResults {
+        action,
+        operation,
+        mut ended,
+        tally: changed,
+    } = run;
     let tally = count_handed_over_as_pending(&mut ended, changed);
     let subtotals = subtotals(&ended);
     let for_people = is_for_people(context.console.layout());
-    let left: Vec<ResultGroup> =
-        ended.iter().filter(|ended| ended.result != ItemResult::Done.name()).cloned().collect();
+    let left: Vec<ResultGroup> = ended
+        .iter()
+        .filter(|ended| ended.result != ItemResult::Done.name())
+        .cloned()
+        .collect();
     let written = match for_people {
         true => Ok(()),
-        false => emit_ended(context, operation, action.name(), ended, tally, Some(warnings)),
+        false => emit_ended(
+            context,
+            operation,
+            action.name(),
+            ended,
+            tally,
+            Some(warnings),
+        ),
     };
     // Machine formats have the warnings in the summary.
     if context.console.layout().is_for_people() {
-        warnings.lines().for_each(|line| context.console.warn(&line));
+        warnings
+            .lines()
+            .for_each(|line| context.console.warn(&line));
     }
-    context.console.note(&totals(action.name(), tally, subtotals, false));
-    let Some(operation) = operation else { return written.map(|()| ExitStatus::Ok.into()) };
+    context
+        .console
+        .note(&totals(action.name(), tally, subtotals, false));
+    let Some(operation) = operation else {
+        return written.map(|()| ExitStatus::Ok.into());
+    };
     if for_people {
-        left.iter().for_each(|left| context.console.note(&format!("  {}", reason(left))));
+        left.iter()
+            .for_each(|left| context.console.note(&format!("  {}", reason(left))));
     }
     if tally.skipped + tally.failed > 0 {
         let which = command!("audit show {operation} --result skipped,failed");
-        context.console.note(&format!("  details: {}", which.line()));
+        context
+            .console
+            .note(&format!("  details: {}", which.line()));
     }
     follow_up(context.console, action, operation, changed);
     written.map_err(|error| unwritten(error, operation, changed))?;
@@ -250,36 +357,58 @@ pub async fn report_recorded(
     action: &str,
     tally: Tally,
 ) -> Result<()> {
-    let mut ended = context.store.read_bare(async |tx| bulk::results(tx, operation).await).await?;
+    let mut ended = context
+        .store
+        .read_bare(async |tx| bulk::results(tx, operation).await)
+        .await?;
     let tally = count_handed_over_as_pending(&mut ended, tally);
     let subtotals = subtotals(&ended);
     let written = emit_ended(context, Some(operation), action, ended, tally, None);
-    context.console.note(&totals(action, tally, subtotals, false));
+    context
+        .console
+        .note(&totals(action, tally, subtotals, false));
     written
 }
 
 /// Counts the items that were handed to the service as pending, because for the operator they are not done yet.
 fn count_handed_over_as_pending(ended: &mut [ResultGroup], tally: Tally) -> Tally {
     let mut handed_over = 0;
-    for ended in ended.iter_mut().filter(|ended| ended.code.as_deref() == Some(HANDED_OVER)) {
+    for ended in ended
+        .iter_mut()
+        .filter(|ended| ended.code.as_deref() == Some(HANDED_OVER))
+    {
         ended.result = ItemResult::Pending.name().to_owned();
         handed_over += ended.count.unsigned_abs();
     }
     let handed_over = handed_over.min(tally.done);
-    Tally { done: tally.done - handed_over, pending: tally.pending + handed_over, ..tally }
+    Tally {
+        done: tally.done - handed_over,
+        pending: tally.pending + handed_over,
+        ..tally
+    }
 }
 
 fn subtotals(ended: &[ResultGroup]) -> Subtotals {
-    Subtotals::of(ended.iter().map(|ended| (ended.code.as_deref(), ended.count.unsigned_abs())))
+    Subtotals::of(
+        ended
+            .iter()
+            .map(|ended| (ended.code.as_deref(), ended.count.unsigned_abs())),
+    )
 }
 
 /// Groups outcomes by result and code, in the same order as the record. `by_reason` also groups by message.
 fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
     let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, Example)> = BTreeMap::new();
     for outcome in outcomes {
-        let reason = if by_reason { masked(&outcome.message) } else { String::new() };
+        let reason = if by_reason {
+            masked(&outcome.message)
+        } else {
+            String::new()
+        };
         let key = (outcome.result.name(), outcome.code.as_ref(), reason);
-        let (count, example) = alike.entry(key).or_insert_with(|| (0, Example::new(&outcome.message)));
+        let (count, example) = alike
+            .entry(key)
+            .or_insert_with(|| (0, Example::new(&outcome.message)));
         *count += 1;
         example.add(&outcome.message);
     }
@@ -311,21 +440,45 @@ fn emit_ended(
     }
     let for_people = context.console.layout().is_for_people();
     let rows = ended.into_iter().map(|ended| {
-        let message =
-            ended.example().map(|example| if for_people { example.to_string() } else { example.text });
-        ResultRow { operation, ended: ResultGroup { message, ..ended } }
+        let message = ended.example().map(|example| {
+            if for_people {
+                example.to_string()
+            } else {
+                example.text
+            }
+        });
+        ResultRow {
+            operation,
+            ended: ResultGroup { message, ..ended },
+        }
     });
     let rows: Vec<_> = rows.collect();
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
     summary.insert("action".to_owned(), json!(action));
-    summary.extend(tally.fields().into_iter().map(|(key, value)| (key.to_owned(), value)));
-    summary.insert("warnings".to_owned(), warnings.map_or(Value::Null, Warnings::value));
+    summary.extend(
+        tally
+            .fields()
+            .into_iter()
+            .map(|(key, value)| (key.to_owned(), value)),
+    );
+    summary.insert(
+        "warnings".to_owned(),
+        warnings.map_or(Value::Null, Warnings::value),
+    );
     context.console.emit(&RESULTS, &rows, None, &summary)
 }
 
 /// `left` counts all items that would not be changed, including unknown ids.
 fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
-    let unknown = outcomes.iter().filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND)).count() as u64;
-    Previewed { ready, skipped: left.saturating_sub(unknown), unknown, last_change: None }
+    let unknown = outcomes
+        .iter()
+        .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))
+        .count() as u64;
+    Previewed {
+        ready,
+        skipped: left.saturating_sub(unknown),
+        unknown,
+        last_change: None,
+    }
 }

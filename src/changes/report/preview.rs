@@ -28,7 +28,12 @@ pub(in crate::changes) struct Preview<'a> {
 
 impl Preview<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let Assessment { members, judged, items, .. } = self.assessment;
+        let Assessment {
+            members,
+            judged,
+            items,
+            ..
+        } = self.assessment;
         let layout = context.console.layout();
         let one_by_one = match is_for_people(layout) {
             true => lists_items(self.assessment, layout.wide),
@@ -42,8 +47,13 @@ impl Preview<'_> {
             self.print_groups(context)?;
         }
         let skipped = judged - self.assessment.ready();
-        let conclusion = Conclusion::from(previewed(members.saturating_sub(skipped), skipped, items));
-        Ok(conclusion.with_status(if self.named { ExitStatus::Ok } else { context.status_of_list(*members) }))
+        let conclusion =
+            Conclusion::from(previewed(members.saturating_sub(skipped), skipped, items));
+        Ok(conclusion.with_status(if self.named {
+            ExitStatus::Ok
+        } else {
+            context.status_of_list(*members)
+        }))
     }
 
     fn print_items(&self, context: &mut Context<'_>) -> Result<()> {
@@ -53,34 +63,69 @@ impl Preview<'_> {
                 ItemResult::Done => ItemResult::Pending,
                 result => result,
             },
-            message: if for_people { self.assessment.describe(outcome) } else { outcome.message.clone() },
+            message: if for_people {
+                self.assessment.describe(outcome)
+            } else {
+                outcome.message.clone()
+            },
             ..outcome.clone()
         };
         let outcomes = self.assessment.items.iter().map(would_be).collect();
-        let settled = Settled { operation_id: Uuid::nil(), outcomes };
+        let settled = Settled {
+            operation_id: Uuid::nil(),
+            outcomes,
+        };
         let report = ItemReport::new(self.action, Stage::Preview, &settled);
-        ItemReport { overrides: self.overrides, ..report }.print(context).map(drop)
+        ItemReport {
+            overrides: self.overrides,
+            ..report
+        }
+        .print(context)
+        .map(drop)
     }
 
     /// Prints what the items have in common, the warnings and the objections.
     fn print_summary(&self, context: &mut Context<'_>) -> Result<()> {
         let common = self.assessment.common();
-        let text: String = common.iter().map(|line| format!("  {}\n", escape_terminal(line))).collect();
+        let text: String = common
+            .iter()
+            .map(|line| format!("  {}\n", escape_terminal(line)))
+            .collect();
         context.console.print(&text)?;
         let wide = context.console.layout().wide;
-        self.assessment.warning_lines(wide).iter().for_each(|line| context.console.warn(line));
+        self.assessment
+            .warning_lines(wide)
+            .iter()
+            .for_each(|line| context.console.warn(line));
         context.console.note(&self.totals());
-        self.assessment.skip_reasons(wide).iter().for_each(|line| context.console.note(&format!("  {line}")));
+        self.assessment
+            .skip_reasons(wide)
+            .iter()
+            .for_each(|line| context.console.note(&format!("  {line}")));
         Ok(())
     }
 
     fn print_groups(&self, context: &mut Context<'_>) -> Result<()> {
-        let Self { action, assessment, digest, kept, .. } = *self;
+        let Self {
+            action,
+            assessment,
+            digest,
+            kept,
+            ..
+        } = *self;
         // Print the operation id only once. A plan that is not kept has no id.
         let ids = context.console.layout().format == Format::Ids;
-        let groups =
-            assessment.groups().into_iter().take(if ids { usize::from(kept.is_some()) } else { usize::MAX });
-        let rows: Vec<_> = groups.map(|group| PlanRow { operation: kept, group }).collect();
+        let groups = assessment.groups().into_iter().take(if ids {
+            usize::from(kept.is_some())
+        } else {
+            usize::MAX
+        });
+        let rows: Vec<_> = groups
+            .map(|group| PlanRow {
+                operation: kept,
+                group,
+            })
+            .collect();
         let mut summary = Summary::new();
         summary.insert("operation_id".to_owned(), json!(kept));
         summary.insert("action".to_owned(), json!(action.name()));
@@ -95,9 +140,15 @@ impl Preview<'_> {
 
     /// How many items would be changed, and how many would not, as a sentence.
     fn totals(&self) -> String {
-        let Self { action, assessment, .. } = *self;
-        let (members, judged, action, past) =
-            (assessment.members, assessment.judged, action.name(), action.past());
+        let Self {
+            action, assessment, ..
+        } = *self;
+        let (members, judged, action, past) = (
+            assessment.members,
+            assessment.judged,
+            action.name(),
+            action.past(),
+        );
         if self.digest.is_none() && !self.named && judged == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
@@ -105,8 +156,14 @@ impl Preview<'_> {
             0 => String::new(),
             left => format!(", {left} skipped"),
         };
-        let so_far =
-            if judged < members { format!(" of the {judged} checked so far") } else { String::new() };
-        format!("{action}: {members} matched, {} would be {past}{left}{so_far}", assessment.ready())
+        let so_far = if judged < members {
+            format!(" of the {judged} checked so far")
+        } else {
+            String::new()
+        };
+        format!(
+            "{action}: {members} matched, {} would be {past}{left}{so_far}",
+            assessment.ready()
+        )
     }
 }

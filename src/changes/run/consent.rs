@@ -51,10 +51,18 @@ impl Change<'_> {
     /// With `--yes` nothing is shown, except for a warning that names the service in production.
     pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
         let service = match self.production {
-            true => context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?,
+            true => {
+                context
+                    .store
+                    .read(async |tx| Ok(tx.capabilities().service.clone()))
+                    .await?
+            }
             false => String::new(),
         };
-        Ok(Proposal { service, assessment: None })
+        Ok(Proposal {
+            service,
+            assessment: None,
+        })
     }
 
     /// Assesses the given ids in a read-only transaction.
@@ -65,12 +73,19 @@ impl Change<'_> {
         trial: &Trial,
     ) -> Result<Proposal> {
         let overrides = self.verb.overrides();
-        let options =
-            JudgeOptions { overrides: &overrides, trial, asked: self.applies_now && ids.len() == 1 };
+        let options = JudgeOptions {
+            overrides: &overrides,
+            trial,
+            asked: self.applies_now && ids.len() == 1,
+        };
         let assess = async |tx: &mut ReadTx<'_>| {
             let (malformed, expected) = (&self.chosen.malformed, self.flags.expect);
-            let assessment = Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
-            Ok(Proposal { service: tx.capabilities().service.clone(), assessment: Some(assessment) })
+            let assessment =
+                Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
+            Ok(Proposal {
+                service: tx.capabilities().service.clone(),
+                assessment: Some(assessment),
+            })
         };
         let proposal = context.store.read(assess).await?;
         context.adopt_server_clock();
@@ -78,11 +93,19 @@ impl Change<'_> {
     }
 
     async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
-        let (overrides, trial, progress) = (self.verb.overrides(), Trial::default(), self.progress(context));
+        let (overrides, trial, progress) = (
+            self.verb.overrides(),
+            Trial::default(),
+            self.progress(context),
+        );
         let mut shown = BTreeSet::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
-            let options = JudgeOptions { overrides: &overrides, trial: &trial, asked: count == 1 };
+            let options = JudgeOptions {
+                overrides: &overrides,
+                trial: &trial,
+                asked: count == 1,
+            };
             let proposal = self.propose(tx, count, &options, &progress).await?;
             if count == 0 || !self.fits_one_transaction(count) {
                 return Ok(Next::Keep(proposal));
@@ -92,13 +115,19 @@ impl Change<'_> {
             }
             Ok(Next::Leave(proposal))
         };
-        let begun = context.store.operate(&self.request, Mode::Apply, assess).await?;
+        let begun = context
+            .store
+            .operate(&self.request, Mode::Apply, assess)
+            .await?;
         drop(progress);
         context.adopt_server_clock();
         let Begun::Left(proposal) = begun else {
             return Ok(Confirmation::Deferred(Box::new(StoredPlan::of(begun)?)));
         };
-        Ok(Confirmation::Given(Consent { shown: Some(shown), ..self.ask(context, &proposal)? }))
+        Ok(Confirmation::Given(Consent {
+            shown: Some(shown),
+            ..self.ask(context, &proposal)?
+        }))
     }
 
     /// Prompts if necessary, and notes what a yes grants and what it leaves out.
@@ -111,20 +140,45 @@ impl Change<'_> {
             matched: assessment.map_or(1, |assessment| assessment.members),
         };
         let prompted = agree(context, &question, self.flags.yes, |console| {
-            assessment.into_iter().for_each(|assessment| report::before(console, action, assessment));
+            assessment
+                .into_iter()
+                .for_each(|assessment| report::before(console, action, assessment));
         })?;
-        let mut consent = Consent { overrides: self.verb.overrides(), prompted, ..Consent::default() };
+        let mut consent = Consent {
+            overrides: self.verb.overrides(),
+            prompted,
+            ..Consent::default()
+        };
         if let Some(assessment) = assessment {
-            consent.overrides.extend(assessment.by_a_yes.iter().filter(|_| prompted));
-            let refused = assessment.items.iter().filter(|item| item.result != ItemResult::Done);
+            consent
+                .overrides
+                .extend(assessment.by_a_yes.iter().filter(|_| prompted));
+            let refused = assessment
+                .items
+                .iter()
+                .filter(|item| item.result != ItemResult::Done);
             consent.left_out = refused.cloned().collect();
         }
         if let Some(confirmed) = &self.confirmed {
             let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
-            let unseen = self.named.into_iter().flatten().filter(|id| !shown.contains(id));
-            let left_out =
-                |id: &Uuid| Outcome::new(id.to_string(), ItemResult::Skipped, "it would not be changed");
-            consent.left_out = confirmed.refused.iter().chain(unseen).map(left_out).collect();
+            let unseen = self
+                .named
+                .into_iter()
+                .flatten()
+                .filter(|id| !shown.contains(id));
+            let left_out = |id: &Uuid| {
+                Outcome::new(
+                    id.to_string(),
+                    ItemResult::Skipped,
+                    "it would not be changed",
+                )
+            };
+            consent.left_out = confirmed
+                .refused
+                .iter()
+                .chain(unseen)
+                .map(left_out)
+                .collect();
             consent.prompted = true;
         }
         Ok(consent)

@@ -48,15 +48,29 @@ impl Change<'_> {
         }
     }
 
-    async fn attempt(&self, context: &mut Context<'_>, consent: &Consent, glass: Glass) -> Result<Direct> {
+    async fn attempt(
+        &self,
+        context: &mut Context<'_>,
+        consent: &Consent,
+        glass: Glass,
+    ) -> Result<Direct> {
         let progress = self.progress(context);
-        let work = async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
-        Ok(match context.store.operate(&self.request, Mode::Apply, work).await? {
-            Begun::Done(settled) => Direct::Applied(settled),
-            Begun::Planned(plan, proposal) => Direct::TooLarge(Box::new(StoredPlan { plan, proposal })),
-            Begun::Left(_) => Direct::RowsLocked,
-            Begun::NeedsApprover(_) => Direct::NeedsApprover,
-        })
+        let work =
+            async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
+        Ok(
+            match context
+                .store
+                .operate(&self.request, Mode::Apply, work)
+                .await?
+            {
+                Begun::Done(settled) => Direct::Applied(settled),
+                Begun::Planned(plan, proposal) => {
+                    Direct::TooLarge(Box::new(StoredPlan { plan, proposal }))
+                }
+                Begun::Left(_) => Direct::RowsLocked,
+                Begun::NeedsApprover(_) => Direct::NeedsApprover,
+            },
+        )
     }
 
     async fn change_or_plan(
@@ -67,7 +81,9 @@ impl Change<'_> {
         progress: &Progress,
     ) -> Result<Next<Proposal>> {
         if let Some(ids) = self.named {
-            return self.change_claims(tx, vec![Claim::named(ids)], OnLocked::Wait, consent, glass).await;
+            return self
+                .change_claims(tx, vec![Claim::named(ids)], OnLocked::Wait, consent, glass)
+                .await;
         }
         if let Some(shown) = &consent.shown {
             self.select(tx).await?;
@@ -76,16 +92,25 @@ impl Change<'_> {
                 let table = claim.table;
                 claim.retain(|id| shown.contains(&(table, id)));
             }
-            return self.change_claims(tx, claims, OnLocked::Refuse, consent, glass).await;
+            return self
+                .change_claims(tx, claims, OnLocked::Refuse, consent, glass)
+                .await;
         }
         let count = self.select_expected(tx).await?;
         if !self.fits_one_transaction(count) {
-            let options =
-                JudgeOptions { overrides: &consent.overrides, trial: &Trial::default(), asked: false };
-            return self.propose(tx, count, &options, progress).await.map(Next::Keep);
+            let options = JudgeOptions {
+                overrides: &consent.overrides,
+                trial: &Trial::default(),
+                asked: false,
+            };
+            return self
+                .propose(tx, count, &options, progress)
+                .await
+                .map(Next::Keep);
         }
         let claims = take_all(tx).await?;
-        self.change_claims(tx, claims, OnLocked::Defer, consent, glass).await
+        self.change_claims(tx, claims, OnLocked::Defer, consent, glass)
+            .await
     }
 
     /// Applies all claims in this transaction, or leaves them all if a locked row has to be deferred.
@@ -101,17 +126,28 @@ impl Change<'_> {
             approvals::break_glass(tx).await?;
         }
         let expected = self.flags.expect.filter(|_| self.named.is_some());
-        let terms = Terms { overrides: &consent.overrides, expected, left_out: &consent.left_out };
+        let terms = Terms {
+            overrides: &consent.overrides,
+            expected,
+            left_out: &consent.left_out,
+        };
         let (mut ordinals, mut outcomes): (Vec<i32>, Vec<Outcome>) = (Vec::new(), Vec::new());
         for claim in claims {
             outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
             ordinals.extend(claim.ordinals);
         }
-        if outcomes.iter().any(|outcome| outcome.result == ItemResult::Pending) {
+        if outcomes
+            .iter()
+            .any(|outcome| outcome.result == ItemResult::Pending)
+        {
             return Ok(Next::Leave(T::default()));
         }
         outcomes.extend(self.chosen.malformed.iter().map(|word| malformed(word)));
-        ordinals.extend((0..).skip(ordinals.len()).take(outcomes.len() - ordinals.len()));
+        ordinals.extend(
+            (0..)
+                .skip(ordinals.len())
+                .take(outcomes.len() - ordinals.len()),
+        );
         Ok(Next::Done(ordinals, outcomes))
     }
 }

@@ -83,15 +83,21 @@ pub async fn run(
 
     // Usage errors are normally reported before a missing approval. But counting and assessing the matches of a filter
     // is slow, so a run that cannot be approved fails first.
-    if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive() {
+    if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive()
+    {
         return Err(agree::missing(change.action()));
     }
     change.count_no_ops(context).await?;
 
-    requests::engine(context, async |context| match (context.is_requester(), change.applies_now) {
-        (true, _) if !flags.dry_run => change.request(context).await,
-        (_, true) => change.apply(context).await.map(|conclusion| change.count_left_out(context, conclusion)),
-        (_, false) => change.preview(context).await,
+    requests::engine(context, async |context| {
+        match (context.is_requester(), change.applies_now) {
+            (true, _) if !flags.dry_run => change.request(context).await,
+            (_, true) => change
+                .apply(context)
+                .await
+                .map(|conclusion| change.count_left_out(context, conclusion)),
+            (_, false) => change.preview(context).await,
+        }
     })
     .await
 }
@@ -111,7 +117,11 @@ impl<'a> Change<'a> {
         let ids = named.iter().copied().flatten().map(Uuid::to_string);
         let request = Request {
             selection: chosen.selection.clone(),
-            parameters: if named.is_some() { verb.parameters() } else { json!({}) },
+            parameters: if named.is_some() {
+                verb.parameters()
+            } else {
+                json!({})
+            },
             named: ids.chain(chosen.malformed.iter().cloned()).collect(),
             ..new_request(context, verb.action(), &reason(context, flags)?)?
         };
@@ -119,7 +129,11 @@ impl<'a> Change<'a> {
         let confirmed = context.confirmed().cloned();
         Ok(Self {
             // With a few ids, a pace that makes no sense only draws a warning.
-            pace: if named.is_some() { pace.unwrap_or_default() } else { pace? },
+            pace: if named.is_some() {
+                pace.unwrap_or_default()
+            } else {
+                pace?
+            },
             production: context.settings.is_production(),
             count_is_optional: context.console.interactive()
                 || confirmed.is_some()
@@ -140,17 +154,35 @@ impl<'a> Change<'a> {
 
     /// Checks what can be checked without the database, and warns about flags that have no effect.
     fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
-        let Self { flags, bulk, pace, .. } = self;
-        report::check(context.console.layout(), self.named.is_some(), !self.applies_now)?;
+        let Self {
+            flags, bulk, pace, ..
+        } = self;
+        report::check(
+            context.console.layout(),
+            self.named.is_some(),
+            !self.applies_now,
+        )?;
         let Some(ids) = self.named else {
             pace.warn_of_unused(context.console);
             return Ok(());
         };
-        let unused = bulk.pace.between_chunks().chain(bulk.reserve.then_some("--reserve"));
-        warn_of_unused(context.console, unused, "when the items are changed in a single transaction");
+        let unused = bulk
+            .pace
+            .between_chunks()
+            .chain(bulk.reserve.then_some("--reserve"));
+        warn_of_unused(
+            context.console,
+            unused,
+            "when the items are changed in a single transaction",
+        );
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
-        check_count(count, flags.expect.map(|_| count), bulk.max_items, self.count_is_optional)?;
+        check_count(
+            count,
+            flags.expect.map(|_| count),
+            bulk.max_items,
+            self.count_is_optional,
+        )?;
         self.require_canary_choice(count)
     }
 
@@ -161,7 +193,10 @@ impl<'a> Change<'a> {
             return Ok(());
         }
 
-        let counts = context.store.read(async |tx| count_no_ops(tx, members).await).await?;
+        let counts = context
+            .store
+            .read(async |tx| count_no_ops(tx, members).await)
+            .await?;
         for sentence in counts.sentences() {
             context.console.note(&sentence);
         }
@@ -195,7 +230,9 @@ impl<'a> Change<'a> {
             Direct::NeedsApprover if !self.action().can_be_planned() => {
                 Err(approver::cannot_wait(self.action().name()))
             }
-            Direct::NeedsApprover | Direct::RowsLocked => self.apply_as_plan(context, Some(&consent)).await,
+            Direct::NeedsApprover | Direct::RowsLocked => {
+                self.apply_as_plan(context, Some(&consent)).await
+            }
         }
     }
 
@@ -213,13 +250,18 @@ impl<'a> Change<'a> {
 
     fn require_canary_choice(&self, count: u64) -> Result<()> {
         match self.production && self.applies_now {
-            true => self.bulk.pace.require_canary_choice(self.action(), &self.pace, count),
+            true => self
+                .bulk
+                .pace
+                .require_canary_choice(self.action(), &self.pace, count),
             false => Ok(()),
         }
     }
 
     fn progress(&self, context: &mut Context<'_>) -> Progress {
-        context.console.progress(&format!("{}: checking items", self.action().name()), None)
+        context
+            .console
+            .progress(&format!("{}: checking items", self.action().name()), None)
     }
 
     /// Selects the members of the transaction's operation, and returns their number.
@@ -252,7 +294,12 @@ impl<'a> Change<'a> {
         Ok(count)
     }
 
-    fn report(&self, context: &mut Context<'_>, settled: &Settled, consent: &Consent) -> Result<Conclusion> {
+    fn report(
+        &self,
+        context: &mut Context<'_>,
+        settled: &Settled,
+        consent: &Consent,
+    ) -> Result<Conclusion> {
         context.adopt_server_clock();
         let report = ItemReport {
             overrides: &consent.overrides,
@@ -270,15 +317,26 @@ impl<'a> Change<'a> {
 
     /// An empty list of ids is normal in a pipe, so it is no error and leaves no record.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let unused = self.flags.expect.filter(|&expected| expected > 0).map(|_| "--expect");
+        let unused = self
+            .flags
+            .expect
+            .filter(|&expected| expected > 0)
+            .map(|_| "--expect");
         warn_of_unused(context.console, unused, "on an empty list of ids");
         let (nothing, overrides) = (self.settled(Vec::new()), self.verb.overrides());
         let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
-        let conclusion = ItemReport { overrides: &overrides, ..report }.print(context)?;
+        let conclusion = ItemReport {
+            overrides: &overrides,
+            ..report
+        }
+        .print(context)?;
         Ok(conclusion.with_status(context.status_of_list(0)))
     }
 
     fn settled(&self, outcomes: Vec<Outcome>) -> Settled {
-        Settled { operation_id: self.request.operation_id, outcomes }
+        Settled {
+            operation_id: self.request.operation_id,
+            outcomes,
+        }
     }
 }

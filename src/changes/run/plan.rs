@@ -18,7 +18,8 @@ use crate::store::record::bulk::{Plan, choose_canary, drop_members, keep_judgeme
 use crate::store::{AuditedTx, Begun, Mode, Next, Unfinished};
 use crate::ui::Progress;
 
-pub(super) const RESERVED_LATER: &str = "the dead letters will be held once the plan is approved and applied";
+pub(super) const RESERVED_LATER: &str =
+    "the dead letters will be held once the plan is approved and applied";
 
 /// What the operator is asked to approve.
 #[derive(Default)]
@@ -49,8 +50,13 @@ impl Change<'_> {
         context: &mut Context<'_>,
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
-        let overrides = consent.map_or_else(|| self.verb.overrides(), |consent| consent.overrides.clone());
-        let plan = self.store_plan(context, &overrides, &Trial::default()).await?;
+        let overrides = consent.map_or_else(
+            || self.verb.overrides(),
+            |consent| consent.overrides.clone(),
+        );
+        let plan = self
+            .store_plan(context, &overrides, &Trial::default())
+            .await?;
         self.apply_plan(context, &plan, consent).await
     }
 
@@ -64,10 +70,20 @@ impl Change<'_> {
         let progress = self.progress(context);
         let plan = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
-            let options = JudgeOptions { overrides, trial, asked: false };
-            self.propose(tx, count, &options, &progress).await.map(Next::Keep)
+            let options = JudgeOptions {
+                overrides,
+                trial,
+                asked: false,
+            };
+            self.propose(tx, count, &options, &progress)
+                .await
+                .map(Next::Keep)
         };
-        let mode = if self.flags.dry_run { Mode::DryRun } else { Mode::Apply };
+        let mode = if self.flags.dry_run {
+            Mode::DryRun
+        } else {
+            Mode::Apply
+        };
         StoredPlan::of(context.store.operate(&self.request, mode, plan).await?)
     }
 
@@ -82,11 +98,15 @@ impl Change<'_> {
         let service = tx.capabilities().service.clone();
         // Chunks know nothing of the preview, so what it showed as refused must stay out of the plan.
         if let Some(confirmed) = &self.confirmed {
-            self.left_out.set(drop_members(tx, &confirmed.refused).await?);
+            self.left_out
+                .set(drop_members(tx, &confirmed.refused).await?);
         }
         let count = count - self.left_out.get();
         if self.applies_now && count == 0 {
-            return Ok(Proposal { service, assessment: None });
+            return Ok(Proposal {
+                service,
+                assessment: None,
+            });
         }
         self.require_canary_choice(count)?;
         let canary = match self.pace.canary {
@@ -98,19 +118,33 @@ impl Change<'_> {
             let members = &self.chosen.members;
             let assessment =
                 Assessment::of_members(tx, self.verb, members, canary, options, progress).await?;
-            keep_judgement(tx, assessment.judged.cast_signed(), assessment.ready().cast_signed()).await?;
+            keep_judgement(
+                tx,
+                assessment.judged.cast_signed(),
+                assessment.ready().cast_signed(),
+            )
+            .await?;
             Some(assessment)
         } else {
             assessment::resolve(tx, self.verb).await?;
             None
         };
-        let warnings = assessment.iter().flat_map(|assessment| assessment.warning_lines(true)).collect();
+        let warnings = assessment
+            .iter()
+            .flat_map(|assessment| assessment.warning_lines(true))
+            .collect();
         tx.resolve_parameters(recorded::merge([
             self.verb.parameters(),
-            json!(PlanOptions { reserve: self.bulk.reserve, warnings }),
+            json!(PlanOptions {
+                reserve: self.bulk.reserve,
+                warnings
+            }),
             json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
         ]));
-        Ok(Proposal { service, assessment })
+        Ok(Proposal {
+            service,
+            assessment,
+        })
     }
 
     /// Applies a stored plan once it has the approvals that it needs. Without `consent`, the operator is asked first.
@@ -123,14 +157,23 @@ impl Change<'_> {
         context.adopt_server_clock();
         let (request, by) = (&self.request, bulk::by(&self.request));
         if plan.members == 0 {
-            let consent = Consent { overrides: self.verb.overrides(), ..Consent::default() };
+            let consent = Consent {
+                overrides: self.verb.overrides(),
+                ..Consent::default()
+            };
             return self.report(context, &self.settled(Vec::new()), &consent);
         }
         if plan.awaits && !self.flags.break_glass {
             self.report_waiting(context, plan, consent).await?;
-            return Err(approver::missing(request.operation_id, self.action().name()));
+            return Err(approver::missing(
+                request.operation_id,
+                self.action().name(),
+            ));
         }
-        context.store.progress().under_way(Some(Unfinished::Items(request.operation_id)));
+        context
+            .store
+            .progress()
+            .under_way(Some(Unfinished::Items(request.operation_id)));
         if consent.is_none()
             && let Err(declined) = self.ask(context, proposal)
         {
@@ -156,12 +199,25 @@ impl Change<'_> {
             context.console.note(RESERVED_LATER);
         }
         let Some((ids, consent)) = self.named.zip(consent) else {
-            let tally = Tally { pending: plan.members.unsigned_abs(), ..Tally::default() };
-            return report::report_recorded(context, self.request.operation_id, self.action().name(), tally)
-                .await;
+            let tally = Tally {
+                pending: plan.members.unsigned_abs(),
+                ..Tally::default()
+            };
+            return report::report_recorded(
+                context,
+                self.request.operation_id,
+                self.action().name(),
+                tally,
+            )
+            .await;
         };
         let waiting = self.settled(ids.iter().map(approver::waiting).collect());
         let report = ItemReport::new(self.action(), Stage::Result, &waiting);
-        ItemReport { overrides: &consent.overrides, ..report }.print(context).map(drop)
+        ItemReport {
+            overrides: &consent.overrides,
+            ..report
+        }
+        .print(context)
+        .map(drop)
     }
 }

@@ -20,8 +20,11 @@ use crate::store::{AuditedTx, Begun, Mode, Next};
 impl Change<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let (dry_run, overrides) = (self.flags.dry_run, self.verb.overrides());
-        let trial =
-            if dry_run && !context.is_requester() { self.try_out(context).await? } else { Trial::default() };
+        let trial = if dry_run && !context.is_requester() {
+            self.try_out(context).await?
+        } else {
+            Trial::default()
+        };
         let (plan, proposal) = match self.named {
             Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
             None if context.is_requester() => (None, self.assess_matches(context).await?.0),
@@ -34,7 +37,9 @@ impl Change<'_> {
             },
         };
         context.adopt_server_clock();
-        let assessment = proposal.assessment.ok_or_else(|| Error::bug("a preview has no assessment"))?;
+        let assessment = proposal
+            .assessment
+            .ok_or_else(|| Error::bug("a preview has no assessment"))?;
         let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
         let kept = self.bulk.plan_only && assessment.members > 0;
         if kept && self.bulk.reserve {
@@ -75,7 +80,9 @@ impl Change<'_> {
             ),
             false => format!("Apply it with {}", command!("operation apply {operation}")),
         };
-        context.console.note(&format!("The plan was saved but not applied yet. {next}"));
+        context
+            .console
+            .note(&format!("The plan was saved but not applied yet. {next}"));
     }
 
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would follow it.
@@ -89,8 +96,15 @@ impl Change<'_> {
         Ok(trial)
     }
 
-    async fn try_once(&self, context: &mut Context<'_>, glass: Glass) -> Result<Begun<trial::NotTried>> {
-        let consent = Consent { overrides: self.verb.overrides(), ..Consent::default() };
+    async fn try_once(
+        &self,
+        context: &mut Context<'_>,
+        glass: Glass,
+    ) -> Result<Begun<trial::NotTried>> {
+        let consent = Consent {
+            overrides: self.verb.overrides(),
+            ..Consent::default()
+        };
         let attempt = async |tx: &mut AuditedTx<'_>| {
             let count = match self.named {
                 Some(ids) => ids.len() as u64,
@@ -103,9 +117,13 @@ impl Change<'_> {
                 Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
             };
-            self.change_claims(tx, claims, on_locked, &consent, glass).await
+            self.change_claims(tx, claims, on_locked, &consent, glass)
+                .await
         };
-        context.store.operate(&self.request, Mode::DryRun, attempt).await
+        context
+            .store
+            .operate(&self.request, Mode::DryRun, attempt)
+            .await
     }
 
     /// Prints what the real run would need.
@@ -123,20 +141,32 @@ impl Change<'_> {
         let mut approval = approval(context.console, count, counted);
         approval.retain(|flag| flag != "--yes" || !self.flags.yes);
         if self.production
-            && self.bulk.pace.require_canary_choice(self.verb.action(), &self.pace, count).is_err()
+            && self
+                .bulk
+                .pace
+                .require_canary_choice(self.verb.action(), &self.pace, count)
+                .is_err()
         {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
-        let also = if awaits && !self.flags.break_glass { &[approver::NEEDED][..] } else { &[] };
+        let also = if awaits && !self.flags.break_glass {
+            &[approver::NEEDED][..]
+        } else {
+            &[]
+        };
         trial.conclude(context.console, &assessment.requirements(), &approval, also);
     }
 
     /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot write the members of
     /// a plan.
     async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<Conclusion> {
-        let counted =
-            context.store.read(async |tx| Assessment::counted(tx, &self.chosen.members).await).await?;
-        let Some(assessment) = counted else { return Err(refusal) };
+        let counted = context
+            .store
+            .read(async |tx| Assessment::counted(tx, &self.chosen.members).await)
+            .await?;
+        let Some(assessment) = counted else {
+            return Err(refusal);
+        };
         context.adopt_server_clock();
         self.check_matches(assessment.members, true)?;
         let cause = refusal.with_causes();
@@ -147,10 +177,18 @@ impl Change<'_> {
             context.console.note(&format!("  hint: {hint}"));
         }
         let (action, overrides) = (self.action(), &self.verb.overrides());
-        let preview =
-            Preview { action, assessment: &assessment, named: false, overrides, digest: None, kept: None };
+        let preview = Preview {
+            action,
+            assessment: &assessment,
+            named: false,
+            overrides,
+            digest: None,
+            kept: None,
+        };
         let conclusion = preview.print(context)?;
-        context.console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
+        context
+            .console
+            .note(&format!("{DRY}; the real run would be refused: {refusal}"));
         Ok(conclusion)
     }
 }

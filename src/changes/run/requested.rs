@@ -21,8 +21,11 @@ impl Change<'_> {
         let mut additions = Additions::default();
         match &self.chosen.members {
             Members::Ids(ids) | Members::Tails(ids, _) => {
-                additions.ids =
-                    ids.iter().map(Uuid::to_string).chain(self.chosen.malformed.iter().cloned()).collect();
+                additions.ids = ids
+                    .iter()
+                    .map(Uuid::to_string)
+                    .chain(self.chosen.malformed.iter().cloned())
+                    .collect();
             }
             Members::DoneBy { operation, .. } => additions.undoes = Some(*operation),
             _ => {}
@@ -49,7 +52,11 @@ impl Change<'_> {
     }
 
     /// Reports the items that stayed out of the plan as if they had been skipped.
-    pub(super) fn count_left_out(&self, context: &mut Context<'_>, conclusion: Conclusion) -> Conclusion {
+    pub(super) fn count_left_out(
+        &self,
+        context: &mut Context<'_>,
+        conclusion: Conclusion,
+    ) -> Conclusion {
         let left_out = self.left_out.get();
         if left_out == 0 {
             return conclusion;
@@ -66,13 +73,22 @@ impl Change<'_> {
     }
 
     /// Assesses the matches of a filter in a read-only transaction, and returns their ids too.
-    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<(Proposal, Vec<Member>)> {
-        let (overrides, trial, progress) = (self.verb.overrides(), Trial::default(), self.progress(context));
+    pub(super) async fn assess_matches(
+        &self,
+        context: &mut Context<'_>,
+    ) -> Result<(Proposal, Vec<Member>)> {
+        let (overrides, trial, progress) = (
+            self.verb.overrides(),
+            Trial::default(),
+            self.progress(context),
+        );
         let assess = async |tx: &mut ReadTx<'_>| {
             let members = &self.chosen.members;
             let claims = matches(tx, members, self.action()).await?;
-            let ids: Vec<Member> =
-                claims.iter().flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id))).collect();
+            let ids: Vec<Member> = claims
+                .iter()
+                .flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id)))
+                .collect();
             self.check_matches(ids.len() as u64, self.count_is_optional)?;
             self.require_canary_choice(ids.len() as u64)?;
             let options = JudgeOptions {
@@ -81,8 +97,15 @@ impl Change<'_> {
                 asked: self.applies_now && ids.len() == 1,
             };
             let assessment =
-                Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress).await?;
-            Ok((Proposal { service: tx.capabilities().service.clone(), assessment: Some(assessment) }, ids))
+                Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress)
+                    .await?;
+            Ok((
+                Proposal {
+                    service: tx.capabilities().service.clone(),
+                    assessment: Some(assessment),
+                },
+                ids,
+            ))
         };
         let assessed = context.store.read(assess).await?;
         context.adopt_server_clock();

@@ -19,7 +19,11 @@ pub struct ClosedSagas {
 
 impl ClosedSagas {
     pub fn new(settings: &Settings, included: bool) -> Self {
-        Self { definitions: settings.sagas.clone(), library: settings.library_sagas.value, included }
+        Self {
+            definitions: settings.sagas.clone(),
+            library: settings.library_sagas.value,
+            included,
+        }
     }
 
     /// Objects to handing over messages of closed sagas.
@@ -30,19 +34,31 @@ impl ClosedSagas {
         tx: &mut ReadTx<'_>,
         planned: &mut [Planned<F>],
     ) -> Result<()> {
-        let letters = planned.iter().filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter));
+        let letters = planned
+            .iter()
+            .filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter));
         let letters: Vec<(Uuid, Option<Uuid>)> = letters
-            .map(|letter| (letter.dead_letter_id, letter.stream_id.filter(|stream| !stream.is_nil())))
+            .map(|letter| {
+                (
+                    letter.dead_letter_id,
+                    letter.stream_id.filter(|stream| !stream.is_nil()),
+                )
+            })
             .collect();
         if letters.is_empty() {
             return Ok(());
         }
         let definitions = match self.included {
             true => self.definitions.shown(),
-            false => self.definitions.known("which sagas have ended (their messages must not run again)")?,
+            false => self
+                .definitions
+                .known("which sagas have ended (their messages must not run again)")?,
         };
-        let sought =
-            Sought { configured: &definitions.value, library: self.library, may_be_unknown: self.included };
+        let sought = Sought {
+            configured: &definitions.value,
+            library: self.library,
+            may_be_unknown: self.included,
+        };
         let sagas = closed_sagas::of_letters(tx, sought, &letters).await?;
         for item in planned {
             let Some(found) = &item.facts else { continue };

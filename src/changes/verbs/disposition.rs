@@ -50,17 +50,29 @@ impl Author {
     /// Uses the action and its reason as the line. Fails if no reason was given.
     pub fn of(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
         let reason = changes::reason(context, flags)?;
-        let ticket = reason.ticket.map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
-        Self::with_text(context, format!("{}: {}{ticket}", action.name(), reason.reason))
+        let ticket = reason
+            .ticket
+            .map(|ticket| format!(" [{ticket}]"))
+            .unwrap_or_default();
+        Self::with_text(
+            context,
+            format!("{}: {}{ticket}", action.name(), reason.reason),
+        )
     }
 
     /// Uses `text` as the line.
     pub fn with_text(context: &Context<'_>, text: String) -> Result<Self> {
-        Ok(Self { actor: context.actor()?.name, text })
+        Ok(Self {
+            actor: context.actor()?.name,
+            text,
+        })
     }
 
     pub fn entry(&self) -> Entry<'_> {
-        Entry { actor: &self.actor, text: &self.text }
+        Entry {
+            actor: &self.actor,
+            text: &self.text,
+        }
     }
 }
 
@@ -74,7 +86,11 @@ pub async fn find(
     recovered: bool,
 ) -> Result<Vec<Planned<ResolvedLetter>>> {
     let mut found = dead_letters::named(tx, ids).await?;
-    let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !found.contains_key(id)).collect();
+    let missing: Vec<Uuid> = ids
+        .iter()
+        .copied()
+        .filter(|id| !found.contains_key(id))
+        .collect();
     let others = other_ids::find(tx, &missing).await?;
     let mut seen = BTreeSet::new();
     let mut planned = Vec::with_capacity(ids.len());
@@ -89,7 +105,8 @@ pub async fn find(
                 item.objections.push(Objection::new("duplicate", message));
             }
             if is_recovered(letter) && !recovered {
-                item.objections.push(Objection::new("recovered", "it has already been recovered"));
+                item.objections
+                    .push(Objection::new("recovered", "it has already been recovered"));
             }
         }
         planned.push(item);
@@ -102,11 +119,16 @@ pub async fn find(
 
 /// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The service would run
 /// the message anyway, and would lose the link that it needs to mark the dead letter as recovered (facts §6.31).
-async fn object_to_linked(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+async fn object_to_linked(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<ResolvedLetter>],
+) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
     let back = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
-        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else { continue };
+        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
+            continue;
+        };
         if back.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
@@ -154,8 +176,11 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
     if recovery.follows_message {
         leave_out_settled(&mut found);
     }
-    let open: Vec<&DeadLetter> =
-        found.iter().map(|found| &found.letter).filter(|letter| !is_recovered(letter)).collect();
+    let open: Vec<&DeadLetter> = found
+        .iter()
+        .map(|found| &found.letter)
+        .filter(|letter| !is_recovered(letter))
+        .collect();
     let candidates: Vec<String> = open
         .iter()
         .map(|letter| {
@@ -171,7 +196,10 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
             format!("the message has several dead letters; specify one of: {candidates}"),
         );
     }
-    let position = found.iter().position(|found| Some(found.letter.dead_letter_id) == open).unwrap_or(0);
+    let position = found
+        .iter()
+        .position(|found| Some(found.letter.dead_letter_id) == open)
+        .unwrap_or(0);
     let chosen = found.swap_remove(position);
     let letter = &chosen.letter;
     Planned {
@@ -211,21 +239,32 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let found: Vec<Planned<ResolvedLetter>> = ids.iter().map(locate).collect();
     let letters: Vec<Uuid> = found.iter().filter_map(dead_letter_id).collect();
     let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
-    let is_locked =
-        |item: &&Planned<ResolvedLetter>| dead_letter_id(item).is_some_and(|id| locked.contains(&id));
-    let rows = found.iter().filter(is_locked).map(|item| item.named).collect();
+    let is_locked = |item: &&Planned<ResolvedLetter>| {
+        dead_letter_id(item).is_some_and(|id| locked.contains(&id))
+    };
+    let rows = found
+        .iter()
+        .filter(is_locked)
+        .map(|item| item.named)
+        .collect();
     Ok(Locks::new(rows, found))
 }
 
 pub(super) fn dead_letter_id<F>(item: &Planned<F>) -> Option<Uuid> {
-    item.target.as_ref().and_then(|target| target.dead_letter_id)
+    item.target
+        .as_ref()
+        .and_then(|target| target.dead_letter_id)
 }
 
 /// Objects if an operator or the service has given the dead letter up.
 pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
     let operator = letter.disposition == Disposition::MARK_PERMANENTLY_FAILED;
     (operator || letter.recovery_status == RecoveryStatus::GIVEN_UP).then(|| {
-        let who = if operator { "it was given up by an operator" } else { "it was given up by the service" };
+        let who = if operator {
+            "it was given up by an operator"
+        } else {
+            "it was given up by the service"
+        };
         Objection::unless(OVERRIDE_DISPOSITION, "given-up", who)
     })
 }
@@ -265,10 +304,15 @@ pub(super) async fn sweep(
     author: &Author,
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
-    let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
     let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
     check(tx, items, &changed).await?;
-    Ok(outcomes(items, &changed, |letter| (RecoveryStatus::PENDING, letter.disposition)))
+    Ok(outcomes(items, &changed, |letter| {
+        (RecoveryStatus::PENDING, letter.disposition)
+    }))
 }
 
 /// Has the service release a whole cohort over `stagger` seconds, and adds a line to the notes.
@@ -282,10 +326,15 @@ pub(super) async fn release_cohort(
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
     campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
-    let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     check(tx, items, &changed).await?;
-    Ok(outcomes(items, &changed, |letter| (RecoveryStatus::PENDING, letter.disposition)))
+    Ok(outcomes(items, &changed, |letter| {
+        (RecoveryStatus::PENDING, letter.disposition)
+    }))
 }
 
 /// Appends a line to the notes, and nothing else.
@@ -295,17 +344,26 @@ pub async fn note(
     author: &Author,
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
-    let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     check(tx, items, &changed).await?;
-    Ok(outcomes(items, &changed, |letter| (letter.recovery_status, letter.disposition)))
+    Ok(outcomes(items, &changed, |letter| {
+        (letter.recovery_status, letter.disposition)
+    }))
 }
 
 /// Records the before-images of the dead letters.
 pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>)]) -> Result<()> {
-    let targets = items.iter().filter_map(|(ordinal, item)| Some((*ordinal, item.target.as_ref()?)));
+    let targets = items
+        .iter()
+        .filter_map(|(ordinal, item)| Some((*ordinal, item.target.as_ref()?)));
     let rows: Vec<(i32, Uuid, String)> = targets
-        .filter_map(|(ordinal, target)| Some((ordinal, target.dead_letter_id?, target.source_table.clone())))
+        .filter_map(|(ordinal, target)| {
+            Some((ordinal, target.dead_letter_id?, target.source_table.clone()))
+        })
         .collect();
     images::of_dead_letters(tx, &rows).await
 }
@@ -329,9 +387,13 @@ fn outcomes<F: AsRef<ResolvedLetter>>(
     now: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
 ) -> Vec<Outcome> {
     let outcome = |item: &Planned<F>| {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { return moved(item) };
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            return moved(item);
+        };
         let letter = &found.letter;
-        let Some(left) = changed.get(&letter.dead_letter_id) else { return moved(item) };
+        let Some(left) = changed.get(&letter.dead_letter_id) else {
+            return moved(item);
+        };
         let (status, disposition) = now(letter);
         let after = json!({
             "status": status.to_string(),

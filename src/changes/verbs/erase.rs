@@ -31,7 +31,9 @@ impl Verb for Erasing {
             "this can't be undone and no copy is kept; ids, reasons and command lines remain in the audit log".to_owned(),
         ];
         if tx.capabilities().dead_letters_left_in_public {
-            warnings.push("old copies of dead letters in public.wh_dead_letters are not deleted".to_owned());
+            warnings.push(
+                "old copies of dead letters in public.wh_dead_letters are not deleted".to_owned(),
+            );
         }
         let plan = |&stream: &Uuid| {
             let left = purged.iter().find(|left| left.stream_id == stream);
@@ -40,9 +42,14 @@ impl Verb for Erasing {
                     "not-purged",
                     "the stream has not been purged; run `streams purge` in the library's .NET tool first",
                 )),
-                Some(Leftovers { dead_letters: 0, saved_rows: 0, .. }) => {
-                    Some(Objection::new("erased", "the stream has nothing left to erase"))
-                }
+                Some(Leftovers {
+                    dead_letters: 0,
+                    saved_rows: 0,
+                    ..
+                }) => Some(Objection::new(
+                    "erased",
+                    "the stream has nothing left to erase",
+                )),
                 Some(_) => None,
             };
             let target = Target {
@@ -54,9 +61,15 @@ impl Verb for Erasing {
             Planned {
                 named: stream,
                 target: Some(target),
-                warnings: if objection.is_none() { warnings.clone() } else { Vec::new() },
+                warnings: if objection.is_none() {
+                    warnings.clone()
+                } else {
+                    Vec::new()
+                },
                 objections: objection.into_iter().collect(),
-                effect: left.map(|left| effect(left.dead_letters, left.saved_rows)).unwrap_or_default(),
+                effect: left
+                    .map(|left| effect(left.dead_letters, left.saved_rows))
+                    .unwrap_or_default(),
                 facts: Some(()),
             }
         };
@@ -68,15 +81,23 @@ impl Verb for Erasing {
         Ok(Locks::without_lookup(ids.iter().copied().collect()))
     }
 
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<()>)]) -> Result<Vec<Outcome>> {
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<()>)],
+    ) -> Result<Vec<Outcome>> {
         let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
         // Dead letters first. A change that holds one of them commits its copy before the delete can proceed.
         let letters = purges::erase(tx, &streams).await?;
         let rows = erasure::erase_saved_rows(tx, &streams).await?;
         let outcome = |(_, item): &(i32, &Planned<()>)| {
-            let [letters, rows] =
-                [&letters, &rows].map(|counts| counts.get(&item.named).copied().unwrap_or_default());
-            done(item, effect(letters, rows), json!({"dead_letters": letters, "saved_rows": rows}))
+            let [letters, rows] = [&letters, &rows]
+                .map(|counts| counts.get(&item.named).copied().unwrap_or_default());
+            done(
+                item,
+                effect(letters, rows),
+                json!({"dead_letters": letters, "saved_rows": rows}),
+            )
         };
         Ok(items.iter().map(outcome).collect())
     }

@@ -39,37 +39,86 @@ pub async fn from_plan(
     let plan = &request.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
     let author = Author::of(context, request.action, flags)?;
-    let (guard, handover) = (DispositionGuard::recorded(plan), Handover::recorded(plan, &context.settings));
+    let (guard, handover) = (
+        DispositionGuard::recorded(plan),
+        Handover::recorded(plan, &context.settings),
+    );
     let (retention, rerun) = (RetentionFlag::recorded(plan), RerunGuard::recorded(plan));
     Ok(match request.action {
-        Action::Promote => Box::new(Promoting::new(author, options(plan)?, Guards::recorded(plan)?)),
+        Action::Promote => Box::new(Promoting::new(
+            author,
+            options(plan)?,
+            Guards::recorded(plan)?,
+        )),
         Action::Park => {
             let until = options::<ParkOptions>(plan)?.moment()?;
-            Box::new(Parking::new(until, retention, ResetFlag::recorded(plan), Guards::recorded(plan)?))
+            Box::new(Parking::new(
+                until,
+                retention,
+                ResetFlag::recorded(plan),
+                Guards::recorded(plan)?,
+            ))
         }
-        Action::Unpark => Box::new(Unparking::new(options(plan)?, retention, Guards::recorded(plan)?, rerun)),
+        Action::Unpark => Box::new(Unparking::new(
+            options(plan)?,
+            retention,
+            Guards::recorded(plan)?,
+            rerun,
+        )),
         Action::Retry => {
             let at = options::<RetryOptions>(plan)?.moment()?;
-            Box::new(Retrying::new(at, options(plan)?, retention, Guards::recorded(plan)?, rerun))
+            Box::new(Retrying::new(
+                at,
+                options(plan)?,
+                retention,
+                Guards::recorded(plan)?,
+                rerun,
+            ))
         }
         Action::Release => Box::new(release::Releasing::new(retention, Guards::recorded(plan)?)),
         Action::Replay => Box::new(replaying(plan, &context.settings)?),
-        Action::Hold => Box::new(Holding { options: options(plan)?, guard, handover, author }),
-        Action::Unhold => Box::new(Unholding { guard, handover, author }),
+        Action::Hold => Box::new(Holding {
+            options: options(plan)?,
+            guard,
+            handover,
+            author,
+        }),
+        Action::Unhold => Box::new(Unholding {
+            guard,
+            handover,
+            author,
+        }),
         Action::GiveUp => Box::new(giving_up(author)),
         Action::RetryByService => {
             let at = options::<RetryOptions>(plan)?.moment()?;
-            Box::new(retry_by_service::Retrying { at, guard, handover, author })
+            Box::new(retry_by_service::Retrying {
+                at,
+                guard,
+                handover,
+                author,
+            })
         }
         Action::Note => {
             let options: NoteOptions = options(plan)?;
-            Box::new(Noting { author: Author::with_text(context, options.text.clone())?, options })
+            Box::new(Noting {
+                author: Author::with_text(context, options.text.clone())?,
+                options,
+            })
         }
-        Action::Sweep => Box::new(Sweeping { options: options(plan)?, handover, author }),
-        Action::ReleaseCohort => {
-            Box::new(release_cohort::Releasing { options: options(plan)?, handover, author })
-        }
-        Action::Purge => Box::new(Purging { options: options(plan)?, guard: OwnerGuard::recorded(plan) }),
+        Action::Sweep => Box::new(Sweeping {
+            options: options(plan)?,
+            handover,
+            author,
+        }),
+        Action::ReleaseCohort => Box::new(release_cohort::Releasing {
+            options: options(plan)?,
+            handover,
+            author,
+        }),
+        Action::Purge => Box::new(Purging {
+            options: options(plan)?,
+            guard: OwnerGuard::recorded(plan),
+        }),
         Action::Erase => Box::new(Erasing),
         Action::Restore => Box::new(options::<Restoring>(plan)?),
         Action::Import => Box::new(importing(plan, author, context).await?),

@@ -38,7 +38,11 @@ impl Verb for GivingUp {
         selected.without([NoOp::Recovered, NoOp::GivenUpByOperator])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, false).await?;
         handover::warn(tx, &mut planned).await?;
         others::warn(tx, &mut planned).await?;
@@ -50,7 +54,8 @@ impl Verb for GivingUp {
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {
-                item.objections.push(Objection::new("given-up", "it has already been given up"));
+                item.objections
+                    .push(Objection::new("given-up", "it has already been given up"));
             }
             item.effect = "given up; its message will not be retried".to_owned();
         }
@@ -67,6 +72,14 @@ impl Verb for GivingUp {
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
-        disposition::decide(tx, items, Decision::GiveUp, disposition, &self.author, |_| None).await
+        disposition::decide(
+            tx,
+            items,
+            Decision::GiveUp,
+            disposition,
+            &self.author,
+            |_| None,
+        )
+        .await
     }
 }

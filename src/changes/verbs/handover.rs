@@ -56,7 +56,10 @@ pub struct Handover {
 
 impl Handover {
     pub fn new(guard: HandoverGuard, settings: &Settings) -> Self {
-        Self { guard, sagas: ClosedSagas::new(settings, guard.include_closed_sagas) }
+        Self {
+            guard,
+            sagas: ClosedSagas::new(settings, guard.include_closed_sagas),
+        }
     }
 
     pub fn recorded(parameters: &Value, settings: &Settings) -> Self {
@@ -76,7 +79,8 @@ impl Handover {
         requeue: Requeue,
     ) -> Result<()> {
         let evidence =
-            rerun::check_dead_letters(tx, planned, Route::Recovery, Some(requeue), open_letter).await?;
+            rerun::check_dead_letters(tx, planned, Route::Recovery, Some(requeue), open_letter)
+                .await?;
         object(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
@@ -90,28 +94,39 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
 ) -> Result<()> {
     let several = tx.capabilities().services.len() > 1;
     let (owners, unreadable) = owners(tx, planned).await?;
-    let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
+    let ids: Vec<Uuid> = letters(planned)
+        .map(|letter| letter.dead_letter_id)
+        .collect();
     let back = dead_letters::back_in_work(tx, &ids).await?;
     let before = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            continue;
+        };
         let letter = &found.letter;
         let owner = owners.get(&letter.dead_letter_id);
-        item.objections.extend(owner.and_then(|candidate| not_ours(candidate, several)));
+        item.objections
+            .extend(owner.and_then(|candidate| not_ours(candidate, several)));
         match back.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_back(letter)),
             Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
             None => {}
         }
-        let never_ran =
-            evidence.get(&letter.dead_letter_id).is_some_and(|known| known.completed == Some(false));
+        let never_ran = evidence
+            .get(&letter.dead_letter_id)
+            .is_some_and(|known| known.completed == Some(false));
         if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections.push(has_run(replay_table(letter)));
         }
         let rival = owners.values().find_map(|other| runs_from(letter, other));
-        item.objections.extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
         item.objections
-            .extend(unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival));
+            .extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
+        item.objections.extend(
+            unreadable
+                .iter()
+                .find(|odd| odd.source_id == letter.source_id)
+                .map(unknown_rival),
+        );
         item.objections.extend(at_most_once(found));
     }
     Ok(())
@@ -140,8 +155,9 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
             Some(Objection::new("other-incarnation", message))
         }
         Rivalry::RecoveredSince => {
-            let message =
-                format!("the message was recovered from a newer dead letter, {id}, and would run twice");
+            let message = format!(
+                "the message was recovered from a newer dead letter, {id}, and would run twice"
+            );
             Some(Objection::new("ran-since", message))
         }
     }
@@ -155,12 +171,18 @@ fn newer_in_batch(
     owners: &BTreeMap<Uuid, Candidate>,
 ) -> Option<Objection> {
     let is_newer = |other: &&DeadLetter| {
-        let same_work = other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
+        let same_work =
+            other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
         let died_later = other.chronological_key() > letter.chronological_key();
         same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
     };
-    let ours = owners.values().filter(|other| other.owner != Owner::Foreign);
-    let newer = ours.map(|other| &*other.letter).find(is_newer)?.dead_letter_id;
+    let ours = owners
+        .values()
+        .filter(|other| other.owner != Owner::Foreign);
+    let newer = ours
+        .map(|other| &*other.letter)
+        .find(is_newer)?
+        .dead_letter_id;
     let message = format!(
         "this change includes a newer dead letter ({newer}) for the same message, which would run twice"
     );
@@ -169,7 +191,10 @@ fn newer_in_batch(
 
 /// The objection for a message that has another, unreadable dead letter.
 pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
-    let message = format!("the message may also run from another dead letter: {}", odd.sentence());
+    let message = format!(
+        "the message may also run from another dead letter: {}",
+        odd.sentence()
+    );
     Objection::new("unreadable", message)
 }
 
@@ -189,24 +214,36 @@ pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     attempts: RecoveryAttempts,
 ) {
     for item in planned {
-        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            continue;
+        };
         // The warnings suggest a replay, which is no help if an objection cannot be overridden.
-        if item.objections.iter().all(|objection| objection.flag.is_some()) {
+        if item
+            .objections
+            .iter()
+            .all(|objection| objection.flag.is_some())
+        {
             item.warnings.extend(consequences(rules, found, attempts));
         }
     }
 }
 
 /// Objects to deleting a dead letter that may belong to another service, or that keeps its message from running twice.
-pub async fn check_deletion(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+pub async fn check_deletion(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<ResolvedLetter>],
+) -> Result<()> {
     let several = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
     for item in planned {
         let Some(found) = &item.facts else { continue };
-        let Some(candidate) = owners.get(&found.letter.dead_letter_id) else { continue };
+        let Some(candidate) = owners.get(&found.letter.dead_letter_id) else {
+            continue;
+        };
         item.objections.extend(not_ours(candidate, several));
         let needed = owners.values().find(|other| {
-            unrecovered(&other.letter) && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
+            unrecovered(&other.letter)
+                && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
         });
         item.objections.extend(needed.map(|other| {
             let message = format!(
@@ -227,13 +264,20 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
     for item in planned {
         let Some(found) = &item.facts else { continue };
         let owner = owners.get(&found.letter.dead_letter_id);
-        item.warnings.extend(owner.and_then(|candidate| not_ours(candidate, several)).map(|why| why.message));
+        item.warnings.extend(
+            owner
+                .and_then(|candidate| not_ours(candidate, several))
+                .map(|why| why.message),
+        );
     }
     Ok(())
 }
 
 fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<Item = &DeadLetter> {
-    planned.iter().filter_map(|item| item.facts.as_ref()).map(|facts| &facts.as_ref().letter)
+    planned
+        .iter()
+        .filter_map(|item| item.facts.as_ref())
+        .map(|facts| &facts.as_ref().letter)
 }
 
 /// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are returned separately.
@@ -241,13 +285,18 @@ async fn owners<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &[Planned<F>],
 ) -> Result<(BTreeMap<Uuid, Candidate>, Vec<UnreadableLetter>)> {
-    let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
+    let ids: Vec<Uuid> = letters(planned)
+        .map(|letter| letter.dead_letter_id)
+        .collect();
     let found = match ids.as_slice() {
         [] => replay_owners::ReplayCandidates::default(),
         ids => replay_owners::find(tx, ids).await?,
     };
     let by_id = |candidate: Candidate| (candidate.letter.dead_letter_id, candidate);
-    Ok((found.candidates.into_iter().map(by_id).collect(), found.unreadable))
+    Ok((
+        found.candidates.into_iter().map(by_id).collect(),
+        found.unreadable,
+    ))
 }
 
 /// Objects if the message must run at most once.
@@ -261,7 +310,11 @@ fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
 }
 
 /// What the service will do with a dead letter that is due, and what that loses, as sentences.
-fn consequences(rules: RecoveryRules, found: &ResolvedLetter, attempts: RecoveryAttempts) -> Vec<String> {
+fn consequences(
+    rules: RecoveryRules,
+    found: &ResolvedLetter,
+    attempts: RecoveryAttempts,
+) -> Vec<String> {
     let letter = &found.letter;
     let (id, reason) = (letter.dead_letter_id, letter.failure_reason);
     let by_service = only_by_service(rules, letter);
@@ -277,9 +330,13 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, attempts: Recovery
         PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
         PolicyStep::End { .. } if by_service => {
             let retry = command!("dlq retry-by-service {id}");
-            sentences.push(format!("{retry} resets its retry count if its error is retryable"));
+            sentences.push(format!(
+                "{retry} resets its retry count if its error is retryable"
+            ));
         }
-        PolicyStep::End { .. } => sentences.push(format!("{} replays it anyway", command!("replay {id}"))),
+        PolicyStep::End { .. } => {
+            sentences.push(format!("{} replays it anyway", command!("replay {id}")))
+        }
         // The risk comes first, because a summary shows only a few warnings.
         PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
     }
@@ -303,7 +360,9 @@ fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
         Some(SourceTable::Outbox) => {
             "can lose the message, because it sends it without its tenant and with an envelope type that receivers can't read"
         }
-        Some(SourceTable::Inbox) => "runs it as a command, without its tenant and its position in the stream",
+        Some(SourceTable::Inbox) => {
+            "runs it as a command, without its tenant and its position in the stream"
+        }
         Some(SourceTable::Broker) => {
             "runs it as a command without its tenant, and discards it if it was imported under its envelope's type"
         }

@@ -34,7 +34,11 @@ pub struct Holding {
 
 impl Holding {
     fn disposition(&self) -> Disposition {
-        if self.options.until_deploy { Disposition::NONE } else { Disposition::HOLD_INDEFINITELY }
+        if self.options.until_deploy {
+            Disposition::NONE
+        } else {
+            Disposition::HOLD_INDEFINITELY
+        }
     }
 }
 
@@ -54,31 +58,49 @@ impl Verb for Holding {
     }
 
     fn members(&self, selected: Members) -> Members {
-        let held = if self.options.until_deploy { NoOp::HeldByService } else { NoOp::HeldByOperator };
-        selected.without(NoOp::closed(self.guard.override_disposition)).without([held])
+        let held = if self.options.until_deploy {
+            NoOp::HeldByService
+        } else {
+            NoOp::HeldByOperator
+        };
+        selected
+            .without(NoOp::closed(self.guard.override_disposition))
+            .without([held])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery().sweep_keeps_held;
         let mut planned = disposition::find(tx, ids, false).await?;
         others::warn(tx, &mut planned).await?;
         let held = |letter: &DeadLetter| {
-            letter.recovery_status == RecoveryStatus::HELD && letter.disposition == self.disposition()
+            letter.recovery_status == RecoveryStatus::HELD
+                && letter.disposition == self.disposition()
         };
-        let letters = planned.iter().filter_map(|item| Some(&item.facts.as_ref()?.letter));
-        let all_held: Vec<Uuid> =
-            letters.filter(|letter| held(letter)).map(|letter| letter.dead_letter_id).collect();
+        let letters = planned
+            .iter()
+            .filter_map(|item| Some(&item.facts.as_ref()?.letter));
+        let all_held: Vec<Uuid> = letters
+            .filter(|letter| held(letter))
+            .map(|letter| letter.dead_letter_id)
+            .collect();
         let reserved = reserved(tx, &all_held).await?;
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
             if held(letter) && !reserved.contains(&letter.dead_letter_id) {
-                item.objections.push(Objection::new("held", "it is already held"));
+                item.objections
+                    .push(Objection::new("held", "it is already held"));
             }
             item.effect = match (self.options.until_deploy, stays_held) {
                 (false, _) => "held until an operator decides, even after a deploy",
-                (true, false) => "held until the next deploy, when the service recovers it automatically",
+                (true, false) => {
+                    "held until the next deploy, when the service recovers it automatically"
+                }
                 (true, true) => "held; the service will not recover it, even after a deploy",
             }
             .to_owned();
@@ -92,7 +114,9 @@ impl Verb for Holding {
         }
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
-            self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
+            self.handover
+                .check(tx, &mut planned, Requeue::AtNextScan)
+                .await?;
             if !stays_held {
                 handover::warn_of_consequences(
                     tx.capabilities().recovery(),
@@ -115,6 +139,14 @@ impl Verb for Holding {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
-        disposition::decide(tx, items, Decision::Hold, self.disposition(), &self.author, |_| None).await
+        disposition::decide(
+            tx,
+            items,
+            Decision::Hold,
+            self.disposition(),
+            &self.author,
+            |_| None,
+        )
+        .await
     }
 }

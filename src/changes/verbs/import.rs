@@ -24,8 +24,15 @@ use crate::store::service::rerun::of_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
-pub async fn scan(context: &mut Context<'_>, name: &str, file: File) -> Result<(ImportFile, Vec<Uuid>)> {
-    let columns = context.store.read(async |tx| dead_letter_copies::columns(tx).await).await?;
+pub async fn scan(
+    context: &mut Context<'_>,
+    name: &str,
+    file: File,
+) -> Result<(ImportFile, Vec<Uuid>)> {
+    let columns = context
+        .store
+        .read(async |tx| dead_letter_copies::columns(tx).await)
+        .await?;
     let progress = context.console.progress("reading dead letters", None);
     ImportFile::scan(name, file, columns, &progress).await
 }
@@ -38,7 +45,11 @@ pub async fn importing(
     author: Author,
     context: &mut Context<'_>,
 ) -> Result<impl Verb + use<>> {
-    let ImportOptions { file: name, as_they_were, content } = recorded::options(parameters)?;
+    let ImportOptions {
+        file: name,
+        as_they_were,
+        content,
+    } = recorded::options(parameters)?;
     if name == "-" && context.console.on_terminal() {
         return Err(Error::usage(
             "this import was planned from standard input and needs the same input again",
@@ -46,10 +57,12 @@ pub async fn importing(
         .hint("run the command again with `< FILE`"));
     }
     let file = import_file::open(&name, context.console).map_err(|error| {
-        error.hint("move the file back to where it was when the import was planned").hint(format!(
-            "or run {} again; dead letters that already exist are left unchanged",
-            command!("dlq import FILE")
-        ))
+        error
+            .hint("move the file back to where it was when the import was planned")
+            .hint(format!(
+                "or run {} again; dead letters that already exist are left unchanged",
+                command!("dlq import FILE")
+            ))
     })?;
     let (lines, _) = scan(context, &name, file).await?;
     if content != lines.digest() {
@@ -58,7 +71,13 @@ pub async fn importing(
             "{what} differs from the file used for the plan; nothing was changed"
         )));
     }
-    Ok(Importing { lines, name, as_they_were, rerun: RerunGuard::recorded(parameters), author })
+    Ok(Importing {
+        lines,
+        name,
+        as_they_were,
+        rerun: RerunGuard::recorded(parameters),
+        author,
+    })
 }
 
 #[derive(Deserialize, Serialize)]
@@ -79,19 +98,33 @@ pub struct Importing {
 
 impl Importing {
     /// Checks the dead letters that the service would recover by itself. Those of purged streams are never imported.
-    async fn check_rerun(&self, tx: &mut ReadTx<'_>, planned: &mut [Planned<Arrival>]) -> Result<()> {
+    async fn check_rerun(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [Planned<Arrival>],
+    ) -> Result<()> {
         rerun::refuse_purged(tx, planned).await?;
         let runs = |item: &Planned<Arrival>| {
-            self.as_they_were && item.objections.is_empty() && item.facts.as_ref().is_some_and(|one| one.due)
+            self.as_they_were
+                && item.objections.is_empty()
+                && item.facts.as_ref().is_some_and(|one| one.due)
         };
-        let ids: Vec<Uuid> = planned.iter().filter(|item| runs(item)).map(|item| item.named).collect();
+        let ids: Vec<Uuid> = planned
+            .iter()
+            .filter(|item| runs(item))
+            .map(|item| item.named)
+            .collect();
         if ids.is_empty() {
             return Ok(());
         }
         let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
         for item in planned {
             let known = evidence.get(&item.named);
-            item.objections.extend(known.into_iter().flat_map(|known| objections(known, Route::Recovery)));
+            item.objections.extend(
+                known
+                    .into_iter()
+                    .flat_map(|known| objections(known, Route::Recovery)),
+            );
         }
         Ok(())
     }
@@ -100,8 +133,11 @@ impl Importing {
         let arrival = match arrival {
             Ok(arrival) => arrival,
             Err(why) => {
-                let mut item = Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
-                item.objections.iter_mut().for_each(|objection| objection.code = "malformed");
+                let mut item =
+                    Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
+                item.objections
+                    .iter_mut()
+                    .for_each(|objection| objection.code = "malformed");
                 return item;
             }
         };
@@ -111,9 +147,10 @@ impl Importing {
             objections.push(Objection::new("unknown-table", unknown));
         }
         match (arrival.there, arrival.same) {
-            (true, true) => {
-                objections.push(Objection::new("already-there", "it already exists in the service"))
-            }
+            (true, true) => objections.push(Objection::new(
+                "already-there",
+                "it already exists in the service",
+            )),
             (true, false) => objections.push(Objection::new(
                 "differs",
                 "the service already has a different dead letter with this id, which is kept",
@@ -168,8 +205,11 @@ impl Verb for Importing {
         let mut planned = Vec::with_capacity(ids.len());
         for portion in self.lines.portions(ids) {
             let arrivals = dead_letter_copies::arrivals(tx, &self.lines.lines(portion)?).await?;
-            let mut items: Vec<_> =
-                portion.iter().zip(arrivals).map(|(id, arrival)| self.judge(*id, arrival)).collect();
+            let mut items: Vec<_> = portion
+                .iter()
+                .zip(arrivals)
+                .map(|(id, arrival)| self.judge(*id, arrival))
+                .collect();
             self.check_rerun(tx, &mut items).await?;
             planned.append(&mut items);
         }
@@ -190,8 +230,12 @@ impl Verb for Importing {
         let mut came = BTreeMap::new();
         for portion in self.lines.portions(&ids) {
             let lines = self.lines.lines(portion)?;
-            let of_portion = items.iter().filter(|(_, item)| portion.contains(&item.named));
-            let arrivals: Vec<&Arrival> = of_portion.filter_map(|(_, item)| item.facts.as_ref()).collect();
+            let of_portion = items
+                .iter()
+                .filter(|(_, item)| portion.contains(&item.named));
+            let arrivals: Vec<&Arrival> = of_portion
+                .filter_map(|(_, item)| item.facts.as_ref())
+                .collect();
             let (hold, entry) = (!self.as_they_were, self.author.entry());
             came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }

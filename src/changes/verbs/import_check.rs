@@ -21,14 +21,20 @@ pub async fn check_values(
     file: &ImportFile,
     ids: &[Uuid],
 ) -> Result<()> {
-    let progress = context.console.progress("checking dead letters", Some(ids.len() as u64));
+    let progress = context
+        .console
+        .progress("checking dead letters", Some(ids.len() as u64));
     for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.portions(ids)) {
         let lines = file.lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
             let mut bad = BadLines::default();
             for ((id, line), arrival) in batch.iter().zip(&lines).zip(arrivals(tx, &lines).await?) {
                 let Err(why) = arrival else { continue };
-                let located = if bad.lists_more() { bad_column(tx, line).await? } else { None };
+                let located = if bad.lists_more() {
+                    bad_column(tx, line).await?
+                } else {
+                    None
+                };
                 bad.add(file.line_number(*id), located.unwrap_or(why.into()));
             }
             Ok(bad)

@@ -23,11 +23,18 @@ pub(super) struct CsvColumns {
 impl CsvColumns {
     /// Reads up to the heading, and fails if there is none. The columns are validated later, for each dead letter.
     pub(super) fn find<R: BufRead>(records: &mut Records<R>, known: &[ColumnName]) -> Result<Self> {
-        let heading = Heading::find(records, &["dead_letter_id"])
-            .map_err(|error| error.hint("import expects the ndjson or csv output of `dlq export`"))?;
+        let heading = Heading::find(records, &["dead_letter_id"]).map_err(|error| {
+            error.hint("import expects the ndjson or csv output of `dlq export`")
+        })?;
         let of = |name: &String| {
-            let column = known.iter().find(|column| same_name(&column.name, name)).cloned();
-            column.unwrap_or_else(|| ColumnName { name: name.clone(), ..ColumnName::default() })
+            let column = known
+                .iter()
+                .find(|column| same_name(&column.name, name))
+                .cloned();
+            column.unwrap_or_else(|| ColumnName {
+                name: name.clone(),
+                ..ColumnName::default()
+            })
         };
         let columns = heading.names().iter().map(of).collect();
         Ok(Self { heading, columns })
@@ -35,7 +42,9 @@ impl CsvColumns {
 
     /// Converts a record to a line of ndjson. Returns `None` for an empty record.
     pub(super) fn json(&self, record: &[u8]) -> Result<Option<String>, LineError> {
-        let Some(fields) = self.heading.fields(records::text(record)?)? else { return Ok(None) };
+        let Some(fields) = self.heading.fields(records::text(record)?)? else {
+            return Ok(None);
+        };
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
         for (column, field) in self.columns.iter().zip(fields) {
             let value = RawValue::from_string(self.value(column, field))
@@ -44,7 +53,9 @@ impl CsvColumns {
                 return Err(LineError::with(&column.name, "appears twice in the header"));
             }
         }
-        serde_json::to_string(&line).map(Some).map_err(|error| error.to_string().into())
+        serde_json::to_string(&line)
+            .map(Some)
+            .map_err(|error| error.to_string().into())
     }
 
     /// Converts a field to JSON.
@@ -52,7 +63,8 @@ impl CsvColumns {
     /// Quotes normally distinguish an empty string from NULL. Where they do not, the column decides: only text can be
     /// empty, and a required column cannot be NULL.
     fn value(&self, column: &ColumnName, field: Option<String>) -> String {
-        let text = field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());
+        let text =
+            field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());
         match text {
             Some(text) if column.is_json => text,
             // Data frames write integers with a trailing ".0".

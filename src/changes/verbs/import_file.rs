@@ -53,7 +53,10 @@ pub(super) struct LineError {
 
 impl LineError {
     pub(super) fn with(column: &str, why: impl Into<String>) -> Self {
-        Self { column: Some(column.to_owned()), why: why.into() }
+        Self {
+            column: Some(column.to_owned()),
+            why: why.into(),
+        }
     }
 }
 
@@ -83,7 +86,8 @@ impl BadLines {
     pub(super) fn add(&mut self, line: u64, error: LineError) {
         self.count += 1;
         if self.lists_more() {
-            self.listed.push(abbreviate(&format!("line {line}{error}")).into_owned());
+            self.listed
+                .push(abbreviate(&format!("line {line}{error}")).into_owned());
         }
     }
 
@@ -98,7 +102,10 @@ impl BadLines {
             1 => "an invalid line".to_owned(),
             count => format!("at least {count} invalid lines"),
         };
-        let error = Error::usage(format!("{} has {lines}; nothing was changed", display_name(name)));
+        let error = Error::usage(format!(
+            "{} has {lines}; nothing was changed",
+            display_name(name)
+        ));
         Err(self.listed.into_iter().fold(error, Error::hint))
     }
 }
@@ -126,18 +133,25 @@ fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     let mut file = match name {
         "-" => temporary_copy(console.stdin()),
         // A pipe can be read only once, but an import reads twice.
-        name => File::open(name).and_then(|mut file| match file.metadata()?.file_type().is_file() {
-            true => Ok(file),
-            false => temporary_copy(&mut file),
-        }),
+        name => {
+            File::open(name).and_then(|mut file| match file.metadata()?.file_type().is_file() {
+                true => Ok(file),
+                false => temporary_copy(&mut file),
+            })
+        }
     }
     .map_err(failure)?;
     let mut head = Vec::new();
-    let read = (&file).take(4).read_to_end(&mut head).and_then(|_| file.rewind());
+    let read = (&file)
+        .take(4)
+        .read_to_end(&mut head)
+        .and_then(|_| file.rewind());
     read.map_err(failure)?;
     match Encoding::of(&head) {
         Ok(Encoding::Utf8) => Ok(file),
-        _ => utf8(file).and_then(|mut text| temporary_copy(&mut text)).map_err(failure),
+        _ => utf8(file)
+            .and_then(|mut text| temporary_copy(&mut text))
+            .map_err(failure),
     }
 }
 
@@ -165,7 +179,11 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
             Err(error) => return Err(error),
         };
         file.write_all(read)?;
-        line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') { 0 } else { line_bytes + read.len() };
+        line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') {
+            0
+        } else {
+            line_bytes + read.len()
+        };
     }
     Err(io::Error::other(exceeded("a line", MESSAGE_BYTES)))
 }
@@ -197,13 +215,21 @@ impl ImportFile {
         let (mut ids, mut places, mut wrong, mut content) =
             (Vec::new(), Vec::new(), BadLines::default(), Sha256::new());
         let mut yielded_at = 0;
-        let source = HashingReader { file: &file, content: &mut content };
-        let mut records = Records::new(name, BufReader::with_capacity(BUFFER_BYTES, source), MESSAGE_BYTES)?;
+        let source = HashingReader {
+            file: &file,
+            content: &mut content,
+        };
+        let mut records = Records::new(
+            name,
+            BufReader::with_capacity(BUFFER_BYTES, source),
+            MESSAGE_BYTES,
+        )?;
         let columns = match records.first_sign()? {
             Some(b'{') | None => None,
             Some(b'[') => {
-                let whole =
-                    Error::usage(format!("{name} is a JSON array, but import expects one object per line"));
+                let whole = Error::usage(format!(
+                    "{name} is a JSON array, but import expects one object per line"
+                ));
                 return Err(whole.hint("convert it with `jq -c '.[]'`"));
             }
             Some(_) => Some(CsvColumns::find(&mut records, &known)?),
@@ -214,11 +240,18 @@ impl ImportFile {
         } {
             let (line, (start, length)) = (records.line(), records.bytes());
             let json = match &columns {
-                Some(columns) => columns.json(records.record()).map(|json| json.map(Cow::Owned)),
-                None => records.text().map(|text| Some(Cow::Borrowed(text))).map_err(LineError::from),
+                Some(columns) => columns
+                    .json(records.record())
+                    .map(|json| json.map(Cow::Owned)),
+                None => records
+                    .text()
+                    .map(|text| Some(Cow::Borrowed(text)))
+                    .map_err(LineError::from),
             };
             let found = match json {
-                Ok(Some(json)) => id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?,
+                Ok(Some(json)) => {
+                    id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?
+                }
                 Ok(None) => continue,
                 Err(why) => Err(why),
             };
@@ -246,12 +279,28 @@ impl ImportFile {
         for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
             wrong.add(
                 pair[1].line,
-                format!("dead letter {} already appears on line {}", pair[0].id, pair[0].line).into(),
+                format!(
+                    "dead letter {} already appears on line {}",
+                    pair[0].id, pair[0].line
+                )
+                .into(),
             );
         }
         wrong.refuse(name)?;
-        let digest = content.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
-        Ok((Self { file: RefCell::new(file), columns, places, digest }, ids))
+        let digest = content
+            .finalize()
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
+        Ok((
+            Self {
+                file: RefCell::new(file),
+                columns,
+                places,
+                digest,
+            },
+            ids,
+        ))
     }
 
     pub(super) fn digest(&self) -> &str {
@@ -260,8 +309,18 @@ impl ImportFile {
 
     /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
     fn line(&self, id: Uuid) -> Result<String> {
-        let changed = || Error::new(ExitStatus::Failed, "the file changed while it was being read");
-        let &LinePosition { start, length, checksum: scanned, .. } = self.place(id).ok_or_else(changed)?;
+        let changed = || {
+            Error::new(
+                ExitStatus::Failed,
+                "the file changed while it was being read",
+            )
+        };
+        let &LinePosition {
+            start,
+            length,
+            checksum: scanned,
+            ..
+        } = self.place(id).ok_or_else(changed)?;
         let mut bytes = vec![0; length];
         let mut file = self.file.borrow_mut();
         file.seek(SeekFrom::Start(start))
@@ -298,14 +357,20 @@ impl ImportFile {
     }
 
     fn place(&self, id: Uuid) -> Option<&LinePosition> {
-        self.places.binary_search_by_key(&id, |place| place.id).ok().map(|at| &self.places[at])
+        self.places
+            .binary_search_by_key(&id, |place| place.id)
+            .ok()
+            .map(|at| &self.places[at])
     }
 }
 
 /// Builds the error for a line whose columns do not match the table.
 fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
-    Error::schema(format!("{name}, line {line}: {}; nothing was changed", abbreviate(why)))
-        .hint("the service's Whizbang schema must be at least as new as the one the export came from")
+    Error::schema(format!(
+        "{name}, line {line}: {}; nothing was changed",
+        abbreviate(why)
+    ))
+    .hint("the service's Whizbang schema must be at least as new as the one the export came from")
 }
 
 /// Validates a line and returns its dead letter id.
@@ -317,15 +382,22 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
         Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
     };
     // Optional columns that the service has added since the export may be missing.
-    if let Some(missing) = columns.iter().find(|column| column.required && !fields.contains_key(&column.name))
+    if let Some(missing) = columns
+        .iter()
+        .find(|column| column.required && !fields.contains_key(&column.name))
     {
         return Err(format!("missing column {}", missing.name));
     }
-    if let Some(unknown) = fields.keys().find(|name| !columns.iter().any(|column| column.name == **name)) {
+    if let Some(unknown) = fields
+        .keys()
+        .find(|name| !columns.iter().any(|column| column.name == **name))
+    {
         return Err(format!("the table has no column {unknown}"));
     }
     for column in columns {
-        let Some(value) = fields.get(&column.name).map(|value| value.get()) else { continue };
+        let Some(value) = fields.get(&column.name).map(|value| value.get()) else {
+            continue;
+        };
         if value == "null" {
             if column.required {
                 return Ok(Err(LineError::with(&column.name, "must not be null")));

@@ -37,13 +37,21 @@ impl Verb for Noting {
         json!(self.options)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         // Recovered dead letters accept notes too, because the outcome is worth recording.
         let mut planned = disposition::find(tx, ids, true).await?;
         handover::warn(tx, &mut planned).await?;
         for item in &mut planned {
             item.effect = "note added".to_owned();
-            if item.facts.as_ref().is_some_and(|found| found.letter.recovered_at.is_some()) {
+            if item
+                .facts
+                .as_ref()
+                .is_some_and(|found| found.letter.recovered_at.is_some())
+            {
                 item.warnings.push(
                     "it has been recovered, so the service will eventually delete it along with the note"
                         .to_owned(),

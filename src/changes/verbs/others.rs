@@ -13,15 +13,24 @@ use crate::store::service::dead_letters::{self, ResolvedLetter};
 
 /// Warns if the service will bring a message back from another dead letter, whatever is decided about this one.
 pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
-    let letters = || planned.iter().filter_map(|item| item.facts.as_ref()).map(|found| &found.letter);
+    let letters = || {
+        planned
+            .iter()
+            .filter_map(|item| item.facts.as_ref())
+            .map(|found| &found.letter)
+    };
     let messages: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
     let decided: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
     let messages: Vec<Uuid> = messages.into_iter().collect();
     let recovery = tx.capabilities().recovery();
     let known = dead_letters::named(tx, &messages).await?;
     for item in planned {
-        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else { continue };
-        let Some(known) = known.get(&letter.source_id) else { continue };
+        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
+            continue;
+        };
+        let Some(known) = known.get(&letter.source_id) else {
+            continue;
+        };
         let others = known.found.iter().map(|found| &found.letter);
         let comes_back = |other: &&DeadLetter| {
             other.source_id == letter.source_id
@@ -37,7 +46,10 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
             )
         });
         let odd = known.unreadable.iter().map(|odd| {
-            format!("the service may requeue the message from its other dead letter {}", odd.sentence())
+            format!(
+                "the service may requeue the message from its other dead letter {}",
+                odd.sentence()
+            )
         });
         item.warnings.extend(warnings.chain(odd));
     }

@@ -32,7 +32,11 @@ pub struct ParkOptions {
 
 impl ParkOptions {
     pub fn moment(self) -> Result<Moment> {
-        Moment::new("the plan's --until", self.until.filter(|until| until != FOR_EVER), work::PLAN_ANEW)
+        Moment::new(
+            "the plan's --until",
+            self.until.filter(|until| until != FOR_EVER),
+            work::PLAN_ANEW,
+        )
     }
 }
 
@@ -53,8 +57,19 @@ pub struct Parking {
 }
 
 impl Parking {
-    pub fn new(until: Moment, retention: RetentionFlag, reset: ResetFlag, guards: work::Guards) -> Self {
-        Self { until, retention, reset, guards, lines: Lines::default() }
+    pub fn new(
+        until: Moment,
+        retention: RetentionFlag,
+        reset: ResetFlag,
+        guards: work::Guards,
+    ) -> Self {
+        Self {
+            until,
+            retention,
+            reset,
+            guards,
+            lines: Lines::default(),
+        }
     }
 
     fn until(&self) -> Instant {
@@ -83,12 +98,19 @@ impl Verb for Parking {
 
     fn parameters(&self) -> Value {
         let until = self.until.recorded().unwrap_or_else(|| FOR_EVER.to_owned());
-        recorded::merge([json!(ParkOptions { until: Some(until) }), self.guards.parameters()])
+        recorded::merge([
+            json!(ParkOptions { until: Some(until) }),
+            self.guards.parameters(),
+        ])
     }
 
     fn members(&self, selected: Members) -> Members {
         // Parking until a time changes the schedule of a parked row too.
-        if self.until.recorded().is_some() { selected } else { selected.without([NoOp::Parked]) }
+        if self.until.recorded().is_some() {
+            selected
+        } else {
+            selected.without([NoOp::Parked])
+        }
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
@@ -98,26 +120,32 @@ impl Verb for Parking {
         self.lines.look(tx, &planned).await?;
         let (retention, now) = (retention::of(tx, &planned).await?, tx.now());
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
             item.effect = match until {
                 Instant::Infinity => "parked; it will not run until it is unparked".to_owned(),
                 time => format!("parked until {}", time.rfc3339()),
             };
             if row.parked() && until == Instant::Infinity {
-                item.objections.push(Objection::new("parked", "it is already parked"));
+                item.objections
+                    .push(Objection::new("parked", "it is already parked"));
             }
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be under a lease.
-            let kept = row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
+            let kept =
+                row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
             if until != Instant::Infinity && kept {
                 item.objections.extend(work::at_most_once(row));
             }
-            item.objections.extend(work::state_missing(row, self.guards.table()));
+            item.objections
+                .extend(work::state_missing(row, self.guards.table()));
             item.objections.extend(work::coalescing(row));
             item.warnings.extend(self.lines.freezes(row));
             if let Some(fate) = cap::fate_while_parked(row, tx.capabilities()) {
                 let promote = work::instead("promote", row.message_id, self.guards.table());
                 let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
-                item.objections.push(Objection::unless(cap::RESET, "past-cap", message));
+                item.objections
+                    .push(Objection::unless(cap::RESET, "past-cap", message));
             } else if until != Instant::Infinity
                 && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
                 && !self.reset.reset_attempts
@@ -149,7 +177,13 @@ impl Verb for Parking {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        work::reschedule(tx, items, self.reset.reset_attempts, &Renewals::default(), |_| Some(self.until()))
-            .await
+        work::reschedule(
+            tx,
+            items,
+            self.reset.reset_attempts,
+            &Renewals::default(),
+            |_| Some(self.until()),
+        )
+        .await
     }
 }

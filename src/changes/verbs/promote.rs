@@ -79,15 +79,28 @@ pub struct Promoting {
 
 impl Promoting {
     pub fn new(author: Author, options: PromoteOptions, guards: work::Guards) -> Self {
-        let generation = options.generation.clone().map_or_else(OnceCell::new, OnceCell::from);
-        Self { author, options, generation, guards, lines: Lines::default() }
+        let generation = options
+            .generation
+            .clone()
+            .map_or_else(OnceCell::new, OnceCell::from);
+        Self {
+            author,
+            options,
+            generation,
+            guards,
+            lines: Lines::default(),
+        }
     }
 
     /// Chooses the failure reason as the service would, because its recovery policy depends on the reason.
     fn reason(&self, row: &WorkRow) -> FailureReason {
         let own = row.failure_reason.unwrap_or(FailureReason::UNKNOWN);
         let spent = row.tries() >= self.options.max_attempts;
-        self.options.failure_reason.unwrap_or(if spent { FailureReason::MAX_ATTEMPTS_EXCEEDED } else { own })
+        self.options.failure_reason.unwrap_or(if spent {
+            FailureReason::MAX_ATTEMPTS_EXCEEDED
+        } else {
+            own
+        })
     }
 
     async fn find_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
@@ -132,23 +145,42 @@ impl Promoting {
         let change = Move {
             ids: rows.iter().map(|(_, row)| row.message_id).collect(),
             dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
-            failure_reasons: rows.iter().map(|(_, row)| self.reason(row).as_i32()).collect(),
+            failure_reasons: rows
+                .iter()
+                .map(|(_, row)| self.reason(row).as_i32())
+                .collect(),
         };
         images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
         let others = linked::look(tx, &change.ids).await?;
-        moved.others.extend(others.into_iter().filter_map(|other| Some((message_of(&other)?, other))));
+        moved.others.extend(
+            others
+                .into_iter()
+                .filter_map(|other| Some((message_of(&other)?, other))),
+        );
         let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
         moved.progress.read(tx, events).await?;
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
-        let done: Vec<&WorkRow> =
-            rows.iter().map(|(_, row)| *row).filter(|row| !refused.contains_key(&row.message_id)).collect();
-        let letters: BTreeMap<Uuid, Uuid> = change.ids.into_iter().zip(change.dead_letter_ids).collect();
-        moved.letters.extend(done.iter().filter_map(|row| letters.get_key_value(&row.message_id)));
+        let done: Vec<&WorkRow> = rows
+            .iter()
+            .map(|(_, row)| *row)
+            .filter(|row| !refused.contains_key(&row.message_id))
+            .collect();
+        let letters: BTreeMap<Uuid, Uuid> =
+            change.ids.into_iter().zip(change.dead_letter_ids).collect();
+        moved.letters.extend(
+            done.iter()
+                .filter_map(|row| letters.get_key_value(&row.message_id)),
+        );
         moved.refused.extend(refused);
-        let freed: Vec<Option<Uuid>> =
-            done.iter().filter(|row| row.can_have_followers()).map(|row| row.stream_id).collect();
+        let freed: Vec<Option<Uuid>> = done
+            .iter()
+            .filter(|row| row.can_have_followers())
+            .map(|row| row.stream_id)
+            .collect();
         if !freed.is_empty() {
-            moved.notified.insert(table, notify::work(tx, table, &freed).await?);
+            moved
+                .notified
+                .insert(table, notify::work(tx, table, &freed).await?);
         }
         Ok(())
     }
@@ -161,7 +193,9 @@ impl Promoting {
 async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
     let hint = match promotion::library_version(tx).await? {
         Some(version) => {
-            format!("use `--generation whizbang/{version}`, unless the service uses its own build names")
+            format!(
+                "use `--generation whizbang/{version}`, unless the service uses its own build names"
+            )
         }
         None => format!(
             "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
@@ -170,19 +204,23 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
             quoted(&tx.capabilities().service)
         ),
     };
-    Ok(Error::usage("can't determine the service's generation because no dead letter records it yet")
-        .hint(hint))
+    Ok(Error::usage(
+        "can't determine the service's generation because no dead letter records it yet",
+    )
+    .hint(hint))
 }
 
-const UNORDERED: &str = "the service may requeue it out of order with the other messages of its stream";
-const OVERTAKEN: &str = "it will run out of order if it is replayed after the messages behind it have run";
+const UNORDERED: &str =
+    "the service may requeue it out of order with the other messages of its stream";
+const OVERTAKEN: &str =
+    "it will run out of order if it is replayed after the messages behind it have run";
 
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
 /// A back-off does not count, because it is short and meant to end.
 fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
-    let planned =
-        backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now) == Wait::Planned;
+    let planned = backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now)
+        == Wait::Planned;
     let what = match row.scheduled_for {
         _ if row.coalesce_group.is_some() => work::coalesces(row)?,
         Some(Instant::Infinity) => "it is parked".to_owned(),
@@ -190,7 +228,9 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
         _ => return None,
     };
     Some(match row.at_most_once {
-        Some(_) => format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`"),
+        Some(_) => {
+            format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`")
+        }
         None => format!("{what}; after a replay it could run immediately"),
     })
 }
@@ -199,15 +239,21 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
 fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
     let mut staying = BTreeMap::new();
     for item in planned {
-        let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else { continue };
-        let Some(stream) = row.stream_id else { continue };
+        let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else {
+            continue;
+        };
+        let Some(stream) = row.stream_id else {
+            continue;
+        };
         let queue = (row.table, stream, row.perspective_name.clone());
 
         if !item.ready(overrides) {
             staying.entry(queue).or_insert(row.message_id);
         } else if let Some(follower) = staying.get(&queue) {
-            let message = format!("its follower {follower} can't be promoted, and would run without it");
-            item.objections.push(Objection::new("follower-stays", message));
+            let message =
+                format!("its follower {follower} can't be promoted, and would run without it");
+            item.objections
+                .push(Objection::new("follower-stays", message));
         }
     }
 }
@@ -218,10 +264,15 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
     if row.table != WorkTable::Perspective {
         return None;
     }
-    match (row.stream_id.filter(|stream| !stream.is_nil()), row.event_id) {
+    match (
+        row.stream_id.filter(|stream| !stream.is_nil()),
+        row.event_id,
+    ) {
         (None, _) => Some("its stream id is missing or all zeros"),
         (_, None) => Some("it has no event id"),
-        (_, Some(event)) => gone.contains(&event).then_some("its event is not in the event store"),
+        (_, Some(event)) => gone
+            .contains(&event)
+            .then_some("its event is not in the event store"),
     }
 }
 
@@ -262,7 +313,10 @@ impl Verb for Promoting {
     }
 
     fn parameters(&self) -> Value {
-        let options = PromoteOptions { generation: self.generation.get().cloned(), ..self.options.clone() };
+        let options = PromoteOptions {
+            generation: self.generation.get().cloned(),
+            ..self.options.clone()
+        };
         recorded::merge([json!(options), self.guards.parameters()])
     }
 
@@ -271,17 +325,23 @@ impl Verb for Promoting {
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
         work::warn_about_parked(tx, &mut planned).await?;
         self.lines.look(tx, &planned).await?;
-        let ids: Vec<Uuid> = work::rows(planned.iter()).map(|row| row.message_id).collect();
+        let ids: Vec<Uuid> = work::rows(planned.iter())
+            .map(|row| row.message_id)
+            .collect();
         let mut earlier = BTreeMap::new();
         if !ids.is_empty() {
             self.find_generation(tx).await?;
             earlier = dead_letters::named(tx, &ids).await?;
         }
-        let events: Vec<Uuid> = work::rows(planned.iter()).filter_map(|row| row.event_id).collect();
+        let events: Vec<Uuid> = work::rows(planned.iter())
+            .filter_map(|row| row.event_id)
+            .collect();
         let gone = promotion::events_gone(tx, &events).await?;
         let recovery = tx.capabilities().recovery();
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
             let comes_back = |found: &&ResolvedLetter| {
                 let letter = &found.letter;
                 let source = SourceTable::from_wh_name(&letter.source_table);
@@ -315,9 +375,14 @@ impl Verb for Promoting {
                     ),
                 ));
             }
-            if item.objections.iter().any(|objection| objection.code == "leased") {
-                item.warnings
-                    .push("an instance may still process it, so a replay could run it twice".to_owned());
+            if item
+                .objections
+                .iter()
+                .any(|objection| objection.code == "leased")
+            {
+                item.warnings.push(
+                    "an instance may still process it, so a replay could run it twice".to_owned(),
+                );
             }
             if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
@@ -327,15 +392,15 @@ impl Verb for Promoting {
             }
             if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);
-                item.warnings
-                    .extend(parked.then(|| {
-                        "it is parked and will stay parked when the service requeues it".to_owned()
-                    }));
+                item.warnings.extend(parked.then(|| {
+                    "it is parked and will stay parked when the service requeues it".to_owned()
+                }));
             } else {
                 item.warnings.extend(lost_delay_warning(row, tx.now()));
             }
             if let Some(why) = why_unreplayable(row, &gone) {
-                item.warnings.push(format!("it can't be replayed after it is promoted: {why}"));
+                item.warnings
+                    .push(format!("it can't be replayed after it is promoted: {why}"));
             }
         }
         Ok(planned)
@@ -346,7 +411,9 @@ impl Verb for Promoting {
             keep_ahead_of_skipped_followers(planned, overrides);
         }
 
-        let away = line::ready(planned, overrides).map(|row| row.message_id).collect();
+        let away = line::ready(planned, overrides)
+            .map(|row| row.message_id)
+            .collect();
         for item in planned {
             let Some(row) = &item.facts else { continue };
             item.effect = self.effect(row, &away);
@@ -400,7 +467,10 @@ impl Verb for Promoting {
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let named = !tx.is_dry_run();
         let away = moved.letters.keys().copied().collect();
-        Ok(items.iter().map(|(_, item)| self.outcome(item, &moved, &away, &left, named)).collect())
+        Ok(items
+            .iter()
+            .map(|(_, item)| self.outcome(item, &moved, &away, &left, named))
+            .collect())
     }
 }
 
@@ -408,10 +478,17 @@ impl Promoting {
     /// Applies the fate to the new dead letters, and returns their final state.
     ///
     /// A new dead letter is otherwise due for the service's own recovery at once (facts §6.21).
-    async fn settle(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterState>> {
+    async fn settle(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<BTreeMap<Uuid, LetterState>> {
         let named = dead_letters::named(tx, ids).await?;
-        let letters: Vec<_> =
-            named.values().flat_map(|named| &named.found).map(|found| (&found.letter, None)).collect();
+        let letters: Vec<_> = named
+            .values()
+            .flat_map(|named| &named.found)
+            .map(|found| (&found.letter, None))
+            .collect();
         let entry = self.author.entry();
         let kept = match self.options.fate {
             Fate::Hold => Some((Decision::Hold, Disposition::HOLD_INDEFINITELY)),
@@ -427,7 +504,10 @@ impl Promoting {
         if settled.len() != ids.len() {
             return Err(Error::new(
                 ExitStatus::Failed,
-                format!("could not set the status of every new dead letter; {}", tx.lost()),
+                format!(
+                    "could not set the status of every new dead letter; {}",
+                    tx.lost()
+                ),
             )
             .hint(format!(
                 "the service's functions don't behave as this command expects; run {}",
@@ -446,17 +526,29 @@ impl Promoting {
         left: &BTreeMap<Uuid, LetterState>,
         named: bool,
     ) -> Outcome {
-        let Some(row) = item.facts.as_ref() else { return changes::moved(item) };
+        let Some(row) = item.facts.as_ref() else {
+            return changes::moved(item);
+        };
         let Some(&letter) = moved.letters.get(&row.message_id) else {
-            let why = moved.refused.get(&row.message_id).cloned().unwrap_or_default();
+            let why = moved
+                .refused
+                .get(&row.message_id)
+                .cloned()
+                .unwrap_or_default();
             let code = Some("not-moved".to_owned());
-            return Outcome { result: ItemResult::Failed, code, ..done(item, why, Value::Null) };
+            return Outcome {
+                result: ItemResult::Failed,
+                code,
+                ..done(item, why, Value::Null)
+            };
         };
         let left = left.get(&letter).map(|left| &left.state);
         let reason = self.reason(row);
         let mut message = self.effect(row, away);
         if self.options.fate == Fate::Service {
-            let recoveries = left.and_then(|left| left["recovery_attempts"].as_i64()).unwrap_or_default();
+            let recoveries = left
+                .and_then(|left| left["recovery_attempts"].as_i64())
+                .unwrap_or_default();
             let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
             let when = match step {
                 PolicyStep::Recover { .. } => "; it is due immediately",
@@ -472,7 +564,10 @@ impl Promoting {
             "dead_letter_id": letter, "failure_reason": reason, "generation": self.generation(),
             "at_most_once": row.at_most_once.is_some(), "left": left,
         });
-        let others = moved.others.iter().filter(|(message, _)| *message == row.message_id);
+        let others = moved
+            .others
+            .iter()
+            .filter(|(message, _)| *message == row.message_id);
         let others: Vec<&Value> = others.map(|(_, other)| other).collect();
         if !others.is_empty() {
             after["others"] = json!(others);
@@ -482,7 +577,11 @@ impl Promoting {
             after["followers"] = json!(followers);
         }
         moved.progress.record(progress::event_of(row), &mut after);
-        let mut outcome = done(item, work::with_notified(&message, moved.notified.get(&row.table)), after);
+        let mut outcome = done(
+            item,
+            work::with_notified(&message, moved.notified.get(&row.table)),
+            after,
+        );
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = letter;
         }

@@ -53,16 +53,24 @@ impl Verb for Purging {
         json!(self.options)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, true).await?;
         handover::check_deletion(tx, &mut planned).await?;
         let (events, progress) = collective_progress(tx, planned.iter()).await?;
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            if events.get(&letter.dead_letter_id).is_some_and(|event| progress.is_partial(*event)) {
+            if events
+                .get(&letter.dead_letter_id)
+                .is_some_and(|event| progress.is_partial(*event))
+            {
                 let lost = "its collective event was partially applied, and the service will also delete that progress";
-                item.warnings.push(format!("{lost}; `dlq restore` restores both"));
+                item.warnings
+                    .push(format!("{lost}; `dlq restore` restores both"));
             }
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
                 let message = format!(
@@ -86,21 +94,35 @@ impl Verb for Purging {
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
         disposition::record_before(tx, items).await?;
-        let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
-        let (events, progress) = collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
+        let ids: Vec<Uuid> = items
+            .iter()
+            .filter_map(|(_, item)| dead_letter_id(item))
+            .collect();
+        let (events, progress) =
+            collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
         let purged = purges::purge(tx, &ids).await?;
         let outcome = |item: &Planned<ResolvedLetter>| {
-            let Some(found) = &item.facts else { return moved(item) };
+            let Some(found) = &item.facts else {
+                return moved(item);
+            };
             if purged.contains(&found.letter.dead_letter_id) {
-                let mut after = json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
-                progress.record(events.get(&found.letter.dead_letter_id).copied(), &mut after);
+                let mut after =
+                    json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
+                progress.record(
+                    events.get(&found.letter.dead_letter_id).copied(),
+                    &mut after,
+                );
                 return done(item, item.effect.clone(), after);
             }
             // The row is locked and finished, so this is the only remaining reason why it was not deleted.
             Outcome {
                 result: ItemResult::Skipped,
                 code: Some("odd-body".to_owned()),
-                ..done(item, "its envelope is a JSON null, which `dlq restore` can't restore", Value::Null)
+                ..done(
+                    item,
+                    "its envelope is a JSON null, which `dlq restore` can't restore",
+                    Value::Null,
+                )
             }
         };
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
@@ -112,9 +134,12 @@ async fn collective_progress(
     tx: &mut ReadTx<'_>,
     planned: impl Iterator<Item = &Planned<ResolvedLetter>>,
 ) -> Result<(BTreeMap<Uuid, Uuid>, Progress)> {
-    let letters = planned.filter_map(|item| item.facts.as_ref()).map(|found| &found.letter);
-    let items =
-        letters.filter(|letter| letter.perspective_name.is_some()).map(|letter| letter.dead_letter_id);
+    let letters = planned
+        .filter_map(|item| item.facts.as_ref())
+        .map(|found| &found.letter);
+    let items = letters
+        .filter(|letter| letter.perspective_name.is_some())
+        .map(|letter| letter.dead_letter_id);
     let events = progress::events_of_letters(tx, items.collect()).await?;
     let mut progress = Progress::default();
     progress.read(tx, events.values().copied()).await?;

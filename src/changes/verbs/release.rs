@@ -32,7 +32,12 @@ pub struct Releasing {
 
 impl Releasing {
     pub fn new(retention: RetentionFlag, guards: work::Guards) -> Self {
-        Self { retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+        Self {
+            retention,
+            guards,
+            renewals: Renewals::default(),
+            lines: Lines::default(),
+        }
     }
 }
 
@@ -66,13 +71,20 @@ impl Verb for Releasing {
         let retention = retention::of(tx, &planned).await?;
         let now = tx.now();
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
-            let Some(holder) = row.instance_id else {
-                item.objections.extend(work::state_missing(row, self.guards.table()));
-                item.objections.push(Objection::new("no-lease", "it is not leased"));
+            let Some(row) = item.facts.as_ref() else {
                 continue;
             };
-            let alive = item.objections.iter().any(|objection| objection.code == "leased");
+            let Some(holder) = row.instance_id else {
+                item.objections
+                    .extend(work::state_missing(row, self.guards.table()));
+                item.objections
+                    .push(Objection::new("no-lease", "it is not leased"));
+                continue;
+            };
+            let alive = item
+                .objections
+                .iter()
+                .any(|objection| objection.code == "leased");
             let why = match row.lease_expiry {
                 _ if alive => "instance is running".to_owned(),
                 Some(expiry) if expiry < now => format!("expired {}", expiry.relative_to(now)),
@@ -92,9 +104,11 @@ impl Verb for Releasing {
             if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
-            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
+            item.warnings
+                .extend(work::claim_warning(row, tx.capabilities()));
             let due = row.scheduled_for;
-            self.renewals.check(item, due, retention, now, self.guards.table());
+            self.renewals
+                .check(item, due, retention, now, self.guards.table());
         }
         Ok(planned)
     }
@@ -142,7 +156,8 @@ impl Verb for Releasing {
             }
             let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
             let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
-            let streams: Vec<Option<Uuid>> = of_table.iter().map(|(_, row, _)| row.stream_id).collect();
+            let streams: Vec<Option<Uuid>> =
+                of_table.iter().map(|(_, row, _)| row.stream_id).collect();
             images::of_work_rows(tx, table, &ordinals, &ids).await?;
             let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| AssignedValues {
                 ordinal,
@@ -153,16 +168,20 @@ impl Verb for Releasing {
             let operation = tx.operation_id();
             let release = async |tx: &mut AuditedTx<'_>| {
                 let released = schedules::release(tx, table, &ids).await?;
-                self.renewals.apply(tx, of_table.iter().map(|(_, row, _)| *row), &released).await?;
+                self.renewals
+                    .apply(tx, of_table.iter().map(|(_, row, _)| *row), &released)
+                    .await?;
                 Ok(released)
             };
             changed.extend(compared::change_rows(tx, table, operation, items, release).await?);
             notified.insert(table, notify::work(tx, table, &streams).await?);
         }
         let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
-            Some(row) if changed.contains(&row.message_id) => {
-                done(item, work::with_notified(&item.effect, notified.get(&row.table)), given(row))
-            }
+            Some(row) if changed.contains(&row.message_id) => done(
+                item,
+                work::with_notified(&item.effect, notified.get(&row.table)),
+                given(row),
+            ),
             _ => moved(item),
         };
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())

@@ -52,25 +52,42 @@ impl Verb for Releasing {
         i32::MAX.unsigned_abs()
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, false).await?;
-        let over =
-            exact(Duration::from_secs(u64::try_from(self.options.stagger_seconds).unwrap_or_default()));
+        let over = exact(Duration::from_secs(
+            u64::try_from(self.options.stagger_seconds).unwrap_or_default(),
+        ));
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            let of_cohort = letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
+            let of_cohort =
+                letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
             if letter.recovery_status != RecoveryStatus::HELD || !of_cohort {
-                item.objections
-                    .push(Objection::new("not-held", "the service no longer holds it for this error"));
+                item.objections.push(Objection::new(
+                    "not-held",
+                    "the service no longer holds it for this error",
+                ));
             }
-            item.effect =
-                format!("released; the service will requeue it within {over} and reset its retry count");
+            item.effect = format!(
+                "released; the service will requeue it within {over} and reset its retry count"
+            );
         }
 
-        let requeue = if self.options.stagger_seconds > 0 { Requeue::AtRandom } else { Requeue::AtNextScan };
+        let requeue = if self.options.stagger_seconds > 0 {
+            Requeue::AtRandom
+        } else {
+            Requeue::AtNextScan
+        };
         self.handover.check(tx, &mut planned, requeue).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Reset);
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::Reset,
+        );
         Ok(planned)
     }
 

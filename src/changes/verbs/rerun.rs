@@ -39,13 +39,23 @@ pub async fn check_dead_letters<F>(
         return Ok(EvidenceById::new());
     }
     let order = StreamOrder::read(tx, &letters).await?;
-    let batch: Batch = letters.iter().map(|&letter| (letter, requeue.unwrap_or(Requeue::Now))).collect();
+    let batch: Batch = letters
+        .iter()
+        .map(|&letter| (letter, requeue.unwrap_or(Requeue::Now)))
+        .collect();
     let evidence = rerun::of_dead_letters(tx, letters).await?;
 
     for item in planned {
         let Some(letter) = letter(item) else { continue };
-        item.objections.extend(evidence.get(&letter).into_iter().flat_map(|known| objections(known, route)));
-        let Some((later, why)) = order.later_ran(letter) else { continue };
+        item.objections.extend(
+            evidence
+                .get(&letter)
+                .into_iter()
+                .flat_map(|known| objections(known, route)),
+        );
+        let Some((later, why)) = order.later_ran(letter) else {
+            continue;
+        };
         item.objections.extend(out_of_order(later, &why, route));
 
         let earlier = order.earlier_letters(letter, &batch);
@@ -62,8 +72,9 @@ pub async fn check_dead_letters<F>(
             item.objections.extend(order.earlier_requeued(letter));
         }
         if later == LaterRan::Unknown && route == Route::InPlace {
-            item.warnings
-                .push(format!("can't tell whether newer messages in its stream have already run: {why}"));
+            item.warnings.push(format!(
+                "can't tell whether newer messages in its stream have already run: {why}"
+            ));
         }
     }
     Ok(evidence)
@@ -82,7 +93,11 @@ pub async fn check_work_rows<F>(
     let evidence = rerun::of_work_rows(tx, &rows).await?;
     for item in planned {
         let known = row(item).and_then(|(_, id)| evidence.get(&id));
-        item.objections.extend(known.into_iter().flat_map(|known| objections(known, Route::InPlace)));
+        item.objections.extend(
+            known
+                .into_iter()
+                .flat_map(|known| objections(known, Route::InPlace)),
+        );
     }
     Ok(())
 }

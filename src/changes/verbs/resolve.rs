@@ -29,7 +29,11 @@ impl Resolving {
                     finding.key == id || finding.saga_id.as_ref() == Some(&id)
                 };
                 let about: Vec<&Finding> = found.iter().filter(about).collect();
-                let open: Vec<&Finding> = about.iter().copied().filter(|finding| finding.is_open()).collect();
+                let open: Vec<&Finding> = about
+                    .iter()
+                    .copied()
+                    .filter(|finding| finding.is_open())
+                    .collect();
                 if open.is_empty() { about } else { open }
             }
         };
@@ -40,11 +44,16 @@ impl Resolving {
                 let candidates: Vec<String> = several
                     .iter()
                     .map(|finding| {
-                        format!("{} ({}, {})", finding.finding_id, finding.invariant, finding.state)
+                        format!(
+                            "{} ({}, {})",
+                            finding.finding_id, finding.invariant, finding.state
+                        )
                     })
                     .collect();
-                let message =
-                    format!("several findings match this id; specify one of: {}", candidates.join(", "));
+                let message = format!(
+                    "several findings match this id; specify one of: {}",
+                    candidates.join(", ")
+                );
                 Planned::ambiguous(id, message)
             }
         }
@@ -74,7 +83,10 @@ impl Resolving {
             }),
             objections,
             warnings,
-            effect: format!("resolved; {} for {} reopens only if it changes", finding.key, finding.invariant),
+            effect: format!(
+                "resolved; {} for {} reopens only if it changes",
+                finding.key, finding.invariant
+            ),
             facts: Some(finding.clone()),
         }
     }
@@ -110,8 +122,10 @@ impl Verb for Resolving {
             if let Some(finding) = &item.facts
                 && let Some(first) = seen.insert(finding.finding_id, *id)
             {
-                item.objections
-                    .push(Objection::new("duplicate", format!("{first} refers to the same finding")));
+                item.objections.push(Objection::new(
+                    "duplicate",
+                    format!("{first} refers to the same finding"),
+                ));
             }
             item
         };
@@ -119,7 +133,10 @@ impl Verb for Resolving {
     }
 
     fn rows(&self, item: &Planned<Finding>) -> Vec<Uuid> {
-        item.facts.iter().map(|finding| finding.finding_id).collect()
+        item.facts
+            .iter()
+            .map(|finding| finding.finding_id)
+            .collect()
     }
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
@@ -134,15 +151,19 @@ impl Verb for Resolving {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<Finding>)],
     ) -> Result<Vec<Outcome>> {
-        let known: Vec<(i32, &Finding)> =
-            items.iter().filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?))).collect();
+        let known: Vec<(i32, &Finding)> = items
+            .iter()
+            .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
+            .collect();
         let resolved = findings::resolve(tx, &known, &self.evidence).await?;
         let outcome = |item: &Planned<Finding>| {
-            let finding = item.facts.as_ref().filter(|finding| resolved.contains(&finding.finding_id));
+            let finding = item
+                .facts
+                .as_ref()
+                .filter(|finding| resolved.contains(&finding.finding_id));
             match finding {
                 Some(finding) => {
-                    let after =
-                        json!({"state": "resolved", "digest": finding.digest, "evidence": self.evidence});
+                    let after = json!({"state": "resolved", "digest": finding.digest, "evidence": self.evidence});
                     done(item, item.effect.clone(), after)
                 }
                 None => moved(item),

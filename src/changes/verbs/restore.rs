@@ -35,9 +35,17 @@ impl Verb for Restoring {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Purged>>> {
         let mut purged = purges::purged(tx, self.purge, ids).await?;
         let pruned = retention::pruned(tx, self.purge).await?;
-        let unknown =
-            |id| Planned::unknown(id, format!("operation {} did not delete this dead letter", self.purge));
-        let plan = |&id: &Uuid| purged.remove(&id).map_or_else(|| unknown(id), |purged| plan(purged, pruned));
+        let unknown = |id| {
+            Planned::unknown(
+                id,
+                format!("operation {} did not delete this dead letter", self.purge),
+            )
+        };
+        let plan = |&id: &Uuid| {
+            purged
+                .remove(&id)
+                .map_or_else(|| unknown(id), |purged| plan(purged, pruned))
+        };
         let mut planned: Vec<Planned<Purged>> = ids.iter().map(plan).collect();
         rerun::refuse_purged(tx, &mut planned).await?;
         Ok(planned)
@@ -48,12 +56,23 @@ impl Verb for Restoring {
         Ok(Locks::without_lookup(ids.iter().copied().collect()))
     }
 
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Purged>)]) -> Result<Vec<Outcome>> {
-        let purged: Vec<&Purged> = items.iter().filter_map(|(_, item)| item.facts.as_ref()).collect();
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Purged>)],
+    ) -> Result<Vec<Outcome>> {
+        let purged: Vec<&Purged> = items
+            .iter()
+            .filter_map(|(_, item)| item.facts.as_ref())
+            .collect();
         let restored = purges::restore(tx, self.purge, &purged).await?;
         let outcome = |item: &Planned<Purged>| {
             if restored.contains(&item.named) {
-                done(item, item.effect.clone(), json!({"status": "restored", "purge": self.purge}))
+                done(
+                    item,
+                    item.effect.clone(),
+                    json!({"status": "restored", "purge": self.purge}),
+                )
             } else {
                 moved(item)
             }
@@ -65,21 +84,35 @@ impl Verb for Restoring {
 fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
     let (mut objections, mut warnings) = (Vec::new(), Vec::new());
     if purged.there {
-        objections.push(Objection::new("present", "the service already has a dead letter with this id"));
+        objections.push(Objection::new(
+            "present",
+            "the service already has a dead letter with this id",
+        ));
     }
     if !purged.kept {
-        let when = pruned.map(|pruned| format!(": it was {pruned}")).unwrap_or_default();
-        objections
-            .push(Objection::new("pruned", format!("its saved row is no longer in the audit log{when}")));
+        let when = pruned
+            .map(|pruned| format!(": it was {pruned}"))
+            .unwrap_or_default();
+        objections.push(Objection::new(
+            "pruned",
+            format!("its saved row is no longer in the audit log{when}"),
+        ));
     }
     if !purged.fields.is_empty() {
         let fields = purged.fields.join(", ");
         let message = format!("the saved row has columns that the table no longer has: {fields}");
         objections.push(Objection::new("columns", message));
     }
-    warnings.extend(purged.side_effects.as_ref().and_then(side_effects::not_undone));
+    warnings.extend(
+        purged
+            .side_effects
+            .as_ref()
+            .and_then(side_effects::not_undone),
+    );
     if purged.recovered {
-        warnings.push("it has been recovered, so the service will eventually delete it again".to_owned());
+        warnings.push(
+            "it has been recovered, so the service will eventually delete it again".to_owned(),
+        );
     }
     Planned {
         named: purged.dead_letter_id,

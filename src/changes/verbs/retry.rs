@@ -49,7 +49,15 @@ impl Retrying {
         guards: work::Guards,
         rerun: RerunGuard,
     ) -> Self {
-        Self { at, cap, retention, guards, rerun, renewals: Renewals::default(), lines: Lines::default() }
+        Self {
+            at,
+            cap,
+            retention,
+            guards,
+            rerun,
+            renewals: Renewals::default(),
+            lines: Lines::default(),
+        }
     }
 }
 
@@ -76,7 +84,9 @@ impl Verb for Retrying {
     fn parameters(&self) -> Value {
         recorded::merge([
             json!(self.cap),
-            json!(RetryOptions { at: self.at.recorded() }),
+            json!(RetryOptions {
+                at: self.at.recorded()
+            }),
             self.guards.parameters(),
         ])
     }
@@ -88,13 +98,16 @@ impl Verb for Retrying {
         self.lines.look(tx, &planned).await?;
         let retention = retention::of(tx, &planned).await?;
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
             item.effect = match at {
                 Some(time) => format!("can run from {}", time.rfc3339()),
                 None => "can run now".to_owned(),
             };
             if row.state_missing {
-                item.effect.push_str("; its missing wh_inbox_state row is created");
+                item.effect
+                    .push_str("; its missing wh_inbox_state row is created");
             }
             self.lines.expect(row, at.is_none());
             item.objections.extend(work::at_most_once(row));
@@ -102,12 +115,16 @@ impl Verb for Retrying {
             if at.is_some() {
                 item.warnings.extend(self.lines.freezes(row));
             }
-            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
-            self.renewals.check(item, at, retention, now, self.guards.table());
+            item.warnings
+                .extend(work::claim_warning(row, tx.capabilities()));
+            self.renewals
+                .check(item, at, retention, now, self.guards.table());
             self.cap.check(item);
         }
-        rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))
-            .await?;
+        rerun::check_work_rows(tx, &mut planned, |row| {
+            row.parked().then_some((row.table, row.message_id))
+        })
+        .await?;
         work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
@@ -139,6 +156,9 @@ impl Verb for Retrying {
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
         // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock is behind.
-        work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| self.at.at()).await
+        work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| {
+            self.at.at()
+        })
+        .await
     }
 }

@@ -40,7 +40,9 @@ impl Verb for Retrying {
     }
 
     fn parameters(&self) -> Value {
-        json!(RetryOptions { at: self.at.recorded() })
+        json!(RetryOptions {
+            at: self.at.recorded()
+        })
     }
 
     fn members(&self, selected: Members) -> Members {
@@ -50,7 +52,11 @@ impl Verb for Retrying {
             .without([NoOp::Requeued])
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let at = self.at.fix(tx.now())?;
         let mut planned = disposition::find(tx, ids, false).await?;
         let live = instances::live(tx).await?.len();
@@ -58,7 +64,8 @@ impl Verb for Retrying {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
-            item.objections.extend(handover::never_tried(tx.capabilities().recovery(), letter));
+            item.objections
+                .extend(handover::never_tried(tx.capabilities().recovery(), letter));
             let reason = letter.failure_reason;
             item.effect = match at {
                 None if policy(reason).max_attempts == 0 => {
@@ -67,17 +74,25 @@ impl Verb for Retrying {
                          messages that failed with {reason}"
                     )
                 }
-                Some(at) => format!("the service will recover it at its first scan after {}", at.rfc3339()),
+                Some(at) => format!(
+                    "the service will recover it at its first scan after {}",
+                    at.rfc3339()
+                ),
                 None if live == 0 => {
-                    "due now, but it will wait until an instance of the service is running".to_owned()
+                    "due now, but it will wait until an instance of the service is running"
+                        .to_owned()
                 }
                 None => format!("due now; {}", Notified::Everyone(live).phrase()),
             };
             if letter.recovery_status == RecoveryStatus::RECOVERING {
-                item.warnings.push("the service started to recover it earlier but did not finish".to_owned());
+                item.warnings.push(
+                    "the service started to recover it earlier but did not finish".to_owned(),
+                );
             }
         }
-        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
+        self.handover
+            .check(tx, &mut planned, Requeue::AtNextScan)
+            .await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
             &mut planned,
@@ -98,8 +113,10 @@ impl Verb for Retrying {
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
         let (decision, disposition) = (Decision::Recover, Disposition::RETRY_NOW);
-        let outcomes =
-            disposition::decide(tx, items, decision, disposition, &self.author, |_| self.at.at()).await?;
+        let outcomes = disposition::decide(tx, items, decision, disposition, &self.author, |_| {
+            self.at.at()
+        })
+        .await?;
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is due yet.
         if self.at.at().is_none() {
             notify::everyone(tx, notify::DEAD_LETTER).await?;

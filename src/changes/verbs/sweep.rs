@@ -43,7 +43,11 @@ impl Verb for Sweeping {
         json!(self.options)
     }
 
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, false).await?;
         let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
         let swept = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
@@ -54,12 +58,19 @@ impl Verb for Sweeping {
                 item.objections.push(self.left_alone(letter));
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
                 // The sweep would make it pending, but the service would still skip it (facts §6.8).
-                item.objections.push(Objection::new("given-up", "it was given up by an operator"));
+                item.objections
+                    .push(Objection::new("given-up", "it was given up by an operator"));
             }
             item.effect = "due now; the service will recover it automatically".to_owned();
         }
-        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
+        self.handover
+            .check(tx, &mut planned, Requeue::AtNextScan)
+            .await?;
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::Kept,
+        );
         Ok(planned)
     }
 
@@ -72,7 +83,8 @@ impl Verb for Sweeping {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
-        let outcomes = disposition::sweep(tx, items, &self.options.generation, &self.author).await?;
+        let outcomes =
+            disposition::sweep(tx, items, &self.options.generation, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
         notify::everyone(tx, notify::DEAD_LETTER).await?;
         Ok(outcomes)
@@ -90,6 +102,12 @@ impl Sweeping {
         {
             return Objection::new("held", "a sweep skips held dead letters");
         }
-        Objection::new("swept", format!("it was already swept for generation {}", self.options.generation))
+        Objection::new(
+            "swept",
+            format!(
+                "it was already swept for generation {}",
+                self.options.generation
+            ),
+        )
     }
 }

@@ -51,27 +51,43 @@ impl Verb for Unholding {
         let now = tx.now();
         let recovery = tx.capabilities().recovery();
         let planned = disposition::find(tx, ids, false).await?;
-        let letters: Vec<Uuid> =
-            planned.iter().filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id)).collect();
+        let letters: Vec<Uuid> = planned
+            .iter()
+            .filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id))
+            .collect();
         let before = dispositions::due_before_hold(tx, &letters).await?;
         let plan = |item: Planned<ResolvedLetter>| {
             let next_at = |letter: &DeadLetter| {
-                before.get(&letter.dead_letter_id).copied().flatten().filter(|time| *time > now)
+                before
+                    .get(&letter.dead_letter_id)
+                    .copied()
+                    .flatten()
+                    .filter(|time| *time > now)
             };
-            let mut item = item.map_facts(|found| HeldLetter { next_at: next_at(&found.letter), found });
-            let Some(HeldLetter { found, next_at }) = &item.facts else { return item };
+            let mut item = item.map_facts(|found| HeldLetter {
+                next_at: next_at(&found.letter),
+                found,
+            });
+            let Some(HeldLetter { found, next_at }) = &item.facts else {
+                return item;
+            };
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
             let not_held = match letter.next(recovery) {
-                Next::Service(_) => Some("it is not held; the service will recover it automatically"),
+                Next::Service(_) => {
+                    Some("it is not held; the service will recover it automatically")
+                }
                 Next::Interrupted => {
                     Some("it is not held; the service started to recover it but did not finish")
                 }
                 _ => None,
             };
-            item.objections.extend(not_held.map(|message| Objection::new("not-held", message)));
-            let ends =
-                matches!(next_step(letter.failure_reason, letter.recovery_attempts), PolicyStep::End { .. });
+            item.objections
+                .extend(not_held.map(|message| Objection::new("not-held", message)));
+            let ends = matches!(
+                next_step(letter.failure_reason, letter.recovery_attempts),
+                PolicyStep::End { .. }
+            );
             item.effect = match next_at {
                 None if ends => {
                     "no longer held, but it has no retries left; the service will give up on it at the next scan"
@@ -88,8 +104,14 @@ impl Verb for Unholding {
             item
         };
         let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
-        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
+        self.handover
+            .check(tx, &mut planned, Requeue::AtNextScan)
+            .await?;
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::Kept,
+        );
         Ok(planned)
     }
 
@@ -102,9 +124,14 @@ impl Verb for Unholding {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<HeldLetter>)],
     ) -> Result<Vec<Outcome>> {
-        disposition::decide(tx, items, Decision::Recover, Disposition::NONE, &self.author, |facts| {
-            facts.next_at
-        })
+        disposition::decide(
+            tx,
+            items,
+            Decision::Recover,
+            Disposition::NONE,
+            &self.author,
+            |facts| facts.next_at,
+        )
         .await
     }
 }

@@ -66,16 +66,29 @@ fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSche
                 effect: format!("{schedule}, as before {} parked it", park.actor),
             })
         }
-        _ if ours.is_some() || row.parked() => {
-            Some(RestoredSchedule { scheduled_for: Some(now), effect: "can run now".to_owned() })
-        }
+        _ if ours.is_some() || row.parked() => Some(RestoredSchedule {
+            scheduled_for: Some(now),
+            effect: "can run now".to_owned(),
+        }),
         _ => None,
     }
 }
 
 impl Unparking {
-    pub fn new(cap: CapFlags, retention: RetentionFlag, guards: work::Guards, rerun: RerunGuard) -> Self {
-        Self { cap, retention, guards, rerun, renewals: Renewals::default(), lines: Lines::default() }
+    pub fn new(
+        cap: CapFlags,
+        retention: RetentionFlag,
+        guards: work::Guards,
+        rerun: RerunGuard,
+    ) -> Self {
+        Self {
+            cap,
+            retention,
+            guards,
+            rerun,
+            renewals: Renewals::default(),
+            lines: Lines::default(),
+        }
     }
 }
 
@@ -114,15 +127,20 @@ impl Verb for Unparking {
         let retention = retention::of(tx, &planned).await?;
         let now = tx.now();
         for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
-            item.objections.extend(work::state_missing(row, self.guards.table()));
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
+            item.objections
+                .extend(work::state_missing(row, self.guards.table()));
             match back.get(&row.message_id) {
                 Some(back) => {
                     item.effect.clone_from(&back.effect);
-                    self.lines.expect(row, work::is_due(back.scheduled_for, now));
+                    self.lines
+                        .expect(row, work::is_due(back.scheduled_for, now));
                 }
                 None if row.coalesce_group.is_some() => {
-                    item.objections.push(Objection::new("not-parked", "it is not parked"));
+                    item.objections
+                        .push(Objection::new("not-parked", "it is not parked"));
                 }
                 None => item.objections.push(Objection::new(
                     "not-parked",
@@ -134,13 +152,19 @@ impl Verb for Unparking {
             }
             item.objections.extend(work::at_most_once(row));
             item.objections.extend(work::coalescing(row));
-            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
-            let due = back.get(&row.message_id).and_then(|back| back.scheduled_for);
-            self.renewals.check(item, due, retention, now, self.guards.table());
+            item.warnings
+                .extend(work::claim_warning(row, tx.capabilities()));
+            let due = back
+                .get(&row.message_id)
+                .and_then(|back| back.scheduled_for);
+            self.renewals
+                .check(item, due, retention, now, self.guards.table());
             self.cap.check(item);
         }
-        rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))
-            .await?;
+        rerun::check_work_rows(tx, &mut planned, |row| {
+            row.parked().then_some((row.table, row.message_id))
+        })
+        .await?;
         work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
@@ -169,7 +193,10 @@ impl Verb for Unparking {
     ) -> Result<Vec<Outcome>> {
         let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
         let back = schedules_before(tx, rows).await?;
-        let schedule = |row: &WorkRow| back.get(&row.message_id).and_then(|back| back.scheduled_for);
+        let schedule = |row: &WorkRow| {
+            back.get(&row.message_id)
+                .and_then(|back| back.scheduled_for)
+        };
         work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
     }
 }

@@ -32,12 +32,18 @@ pub struct CapFlags {
 
 impl CapFlags {
     pub fn given(self) -> Vec<&'static str> {
-        if self.reset_attempts { vec![RESET] } else { Vec::new() }
+        if self.reset_attempts {
+            vec![RESET]
+        } else {
+            Vec::new()
+        }
     }
 
     /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
     pub fn check(self, item: &mut Planned<WorkRow>) {
-        let Some(row) = item.facts.as_ref() else { return };
+        let Some(row) = item.facts.as_ref() else {
+            return;
+        };
         if !row.is_at_cap(self.max_attempts) {
             return;
         }
@@ -46,14 +52,19 @@ impl CapFlags {
             item.warnings.push(fate);
         } else {
             let message = format!("{fate}; use --keep-attempts to allow this");
-            item.objections.push(Objection::unless(RESET, "at-cap", message));
+            item.objections
+                .push(Objection::unless(RESET, "at-cap", message));
         }
     }
 }
 
 /// Describes what the next claim does to a row at the cap.
 pub fn fate(row: &WorkRow, cap: i32) -> String {
-    let what = if row.failures.is_some() { "failures" } else { "attempts" };
+    let what = if row.failures.is_some() {
+        "failures"
+    } else {
+        "attempts"
+    };
     format!(
         "it has used {} of {cap} {what}, so the service will dead-letter it without running it",
         row.tries()

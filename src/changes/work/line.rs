@@ -32,10 +32,12 @@ impl Lines {
         if self.lines.borrow().is_some() {
             return Ok(());
         }
-        self.grouped_rows_block.set(tx.capabilities().grouped_rows_block());
+        self.grouped_rows_block
+            .set(tx.capabilities().grouped_rows_block());
         let mut lines = BTreeMap::new();
         for table in WorkTable::ALL {
-            let of_table = rows(planned.iter()).filter(|row| row.table == table && row.can_have_followers());
+            let of_table =
+                rows(planned.iter()).filter(|row| row.table == table && row.can_have_followers());
             let streams: BTreeSet<Uuid> = of_table.filter_map(|row| row.stream_id).collect();
             let streams: Vec<Uuid> = streams.into_iter().collect();
             if let Some(line) = store::line(tx, table, &streams).await? {
@@ -53,7 +55,11 @@ impl Lines {
     }
 
     fn of(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Option<RowsBehind> {
-        followers::behind(self.lines.borrow().as_ref()?.get(&row.table)?, row.message_id, away)
+        followers::behind(
+            self.lines.borrow().as_ref()?.get(&row.table)?,
+            row.message_id,
+            away,
+        )
     }
 
     /// The first few messages that wait behind this one. A promote records them, because rows leave no trace of their
@@ -63,7 +69,9 @@ impl Lines {
         let lines = self.lines.borrow();
         let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
         let line = line.filter(|_| row.table != WorkTable::Perspective && self.stands_in_line(row));
-        let mut next = line.map_or_else(Vec::new, |line| followers::next_waiting(line, row.message_id, away));
+        let mut next = line.map_or_else(Vec::new, |line| {
+            followers::next_waiting(line, row.message_id, away)
+        });
         next.truncate(FEW);
         next
     }
@@ -77,16 +85,19 @@ impl Lines {
         let stream = match row.table {
             WorkTable::Inbox if row.is_unstored => "the later events of its stream",
             WorkTable::Inbox => {
-                return Some("it doesn't block its stream, so later messages can run before it".to_owned());
+                return Some(
+                    "it doesn't block its stream, so later messages can run before it".to_owned(),
+                );
             }
             WorkTable::Outbox => "its stream",
             WorkTable::Perspective => "its stream in this projection",
         };
         match self.of(row, &BTreeSet::new()) {
             Some(RowsBehind { rows: 0, .. }) => None,
-            Some(RowsBehind { rows, .. }) => {
-                Some(format!("blocks {stream}: {} behind it until it runs", waiting(rows)))
-            }
+            Some(RowsBehind { rows, .. }) => Some(format!(
+                "blocks {stream}: {} behind it until it runs",
+                waiting(rows)
+            )),
             None => Some(format!(
                 "blocks {stream}: any rows behind it wait until it runs (rows were not counted)"
             )),
@@ -101,16 +112,29 @@ impl Lines {
         match self.of(row, away) {
             None => "unblocks any rows that only it was blocking (not counted)".to_owned(),
             Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
-            Some(RowsBehind { blocks: false, .. }) => "it isn't blocking the rows behind it".to_owned(),
+            Some(RowsBehind { blocks: false, .. }) => {
+                "it isn't blocking the rows behind it".to_owned()
+            }
             Some(RowsBehind { rows, freed, .. }) if rows == freed => {
                 format!("unblocks the {} behind it", count(freed))
             }
-            Some(RowsBehind { rows, freed: 0, rest, .. }) => {
+            Some(RowsBehind {
+                rows,
+                freed: 0,
+                rest,
+                ..
+            }) => {
                 format!("the {} behind it {}", count(rows), not_freed(rows, rest))
             }
-            Some(RowsBehind { rows, freed, rest, .. }) => {
+            Some(RowsBehind {
+                rows, freed, rest, ..
+            }) => {
                 let left = rows - freed;
-                let others = if left == 1 { "the other one" } else { "the others" };
+                let others = if left == 1 {
+                    "the other one"
+                } else {
+                    "the others"
+                };
                 format!(
                     "unblocks {freed} of the {} behind it; {others} {}",
                     count(rows),
@@ -139,10 +163,15 @@ impl Lines {
     /// Warns about rows that stay blocked even after all ready items are changed.
     pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
         let due = self.due.borrow();
-        let claimable: BTreeSet<Uuid> =
-            ready(planned, overrides).map(|row| row.message_id).filter(|id| due.contains(id)).collect();
+        let claimable: BTreeSet<Uuid> = ready(planned, overrides)
+            .map(|row| row.message_id)
+            .filter(|id| due.contains(id))
+            .collect();
         for item in planned {
-            let blocked = item.facts.as_ref().and_then(|row| self.still_blocked(row, &claimable));
+            let blocked = item
+                .facts
+                .as_ref()
+                .and_then(|row| self.still_blocked(row, &claimable));
             item.warnings.extend(blocked);
         }
     }
@@ -162,11 +191,14 @@ impl Lines {
             return None;
         }
         match self.of(row, claimable) {
-            None => Some("it may still be blocked by earlier rows in its stream (not checked)".to_owned()),
+            None => Some(
+                "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
+            ),
             Some(RowsBehind { blockers: 0, .. }) => None,
-            Some(RowsBehind { blockers, .. }) => {
-                Some(format!("still blocked by {} ahead of it in its stream", count(blockers)))
-            }
+            Some(RowsBehind { blockers, .. }) => Some(format!(
+                "still blocked by {} ahead of it in its stream",
+                count(blockers)
+            )),
         }
     }
 }
@@ -184,20 +216,36 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
     let Some(RemainingRows { rows, first, until }) = rest else {
         return if left == 1 { "is leased" } else { "are leased" }.to_owned();
     };
-    let wait = if left == 1 { "still waits for" } else { "still wait for" };
+    let wait = if left == 1 {
+        "still waits for"
+    } else {
+        "still wait for"
+    };
     let until = match until {
         Some(Instant::Infinity) => ", which is parked".to_owned(),
         Some(time) => format!(" until {}", time.rfc3339()),
         None => String::new(),
     };
-    let several = if rows == 1 { String::new() } else { format!("{rows} rows, starting with ") };
+    let several = if rows == 1 {
+        String::new()
+    } else {
+        format!("{rows} rows, starting with ")
+    };
     format!("{wait} {several}{first}{until}")
 }
 
 fn count(rows: u64) -> String {
-    if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") }
+    if rows == 1 {
+        "1 row".to_owned()
+    } else {
+        format!("{rows} rows")
+    }
 }
 
 fn waiting(rows: u64) -> String {
-    if rows == 1 { "1 row waits".to_owned() } else { format!("{rows} rows wait") }
+    if rows == 1 {
+        "1 row waits".to_owned()
+    } else {
+        format!("{rows} rows wait")
+    }
 }

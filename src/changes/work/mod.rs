@@ -83,11 +83,16 @@ impl Guards {
     /// Rebuilds the guards from the parameters of a planned operation.
     pub fn recorded(parameters: &Value) -> Result<Self> {
         let GuardOptions { table } = recorded::options(parameters)?;
-        Ok(Self { table: Cell::new(table), flags: GuardFlags::recorded(parameters) })
+        Ok(Self {
+            table: Cell::new(table),
+            flags: GuardFlags::recorded(parameters),
+        })
     }
 
     pub fn parameters(&self) -> Value {
-        json!(GuardOptions { table: self.table() })
+        json!(GuardOptions {
+            table: self.table()
+        })
     }
 
     pub fn given(&self) -> Vec<&'static str> {
@@ -96,7 +101,8 @@ impl Guards {
 }
 
 pub fn subjects(planned: &[Planned<WorkRow>]) -> BTreeMap<Uuid, Subject> {
-    let subject = |item: &Planned<WorkRow>| Some((item.named, Subject::of_row(item.facts.as_ref()?)));
+    let subject =
+        |item: &Planned<WorkRow>| Some((item.named, Subject::of_row(item.facts.as_ref()?)));
     planned.iter().filter_map(subject).collect()
 }
 
@@ -107,17 +113,27 @@ async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<Row
     let mut found = RowsById::new();
     for (key, row) in work_rows::by_id(tx, ids).await? {
         if guards.table().is_none_or(|table| table == key.table) {
-            found.entry(key.message_id).or_default().push((key.table, row));
+            found
+                .entry(key.message_id)
+                .or_default()
+                .push((key.table, row));
         }
     }
     Ok(found)
 }
 
 /// Finds the same rows as [`find`] in one statement, only to lock them. The objections are incomplete.
-pub async fn locate(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<Vec<Planned<WorkRow>>> {
+pub async fn locate(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    guards: &Guards,
+) -> Result<Vec<Planned<WorkRow>>> {
     let mut found = by_id(tx, ids, guards).await?;
     let (live, now) = (BTreeSet::new(), tx.now());
-    Ok(ids.iter().map(|&id| planned(id, found.remove(&id).unwrap_or_default(), &live, now)).collect())
+    Ok(ids
+        .iter()
+        .map(|&id| planned(id, found.remove(&id).unwrap_or_default(), &live, now))
+        .collect())
 }
 
 /// Finds the rows that ids name, with the objections that every verb on work rows has: processed, or
@@ -128,15 +144,23 @@ pub async fn find(
     guards: &Guards,
     action: Action,
 ) -> Result<Vec<Planned<WorkRow>>> {
-    tx.foresee(vec![work_rows::ask(ids), instances::ask(tx)]).await;
+    tx.foresee(vec![work_rows::ask(ids), instances::ask(tx)])
+        .await;
     let mut found = by_id(tx, ids, guards).await?;
-    let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !found.contains_key(id)).collect();
+    let missing: Vec<Uuid> = ids
+        .iter()
+        .copied()
+        .filter(|id| !found.contains_key(id))
+        .collect();
     let dead = if missing.is_empty() || !tx.capabilities().dead_letters() {
         BTreeMap::new()
     } else {
         dead_letters::named(tx, &missing).await?
     };
-    let nowhere: Vec<Uuid> = missing.into_iter().filter(|id| !dead.contains_key(id)).collect();
+    let nowhere: Vec<Uuid> = missing
+        .into_iter()
+        .filter(|id| !dead.contains_key(id))
+        .collect();
     let other = other_ids::find(tx, &nowhere).await?;
     let live = instances::live(tx).await?;
     let now = tx.now();
@@ -163,8 +187,17 @@ pub async fn find(
 }
 
 /// Explains why an id names no work row. For a dead letter, suggests the right command.
-fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&LetterMatches>, action: Action) -> String {
-    let letters = || dead.into_iter().flat_map(|dead| &dead.found).map(|found| &found.letter);
+fn not_found(
+    id: Uuid,
+    table: Option<WorkTable>,
+    dead: Option<&LetterMatches>,
+    action: Action,
+) -> String {
+    let letters = || {
+        dead.into_iter()
+            .flat_map(|dead| &dead.found)
+            .map(|found| &found.letter)
+    };
     let open = letters().find(|letter| letter.recovered_at.is_none());
     let Some(latest) = open.or_else(|| letters().next()) else {
         if let Some(odd) = dead.and_then(|dead| dead.unreadable.first()) {
@@ -189,7 +222,10 @@ fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&LetterMatches>, a
         Action::Park => format!("use {} to hold it", command!("dlq hold {dead_letter}")),
         Action::Unpark => {
             let unhold = command!("dlq unhold {dead_letter}");
-            format!("use {unhold} or {} to let it run", command!("replay {dead_letter}"))
+            format!(
+                "use {unhold} or {} to let it run",
+                command!("replay {dead_letter}")
+            )
         }
         _ => format!("use {} to replay it", command!("replay {dead_letter}")),
     };
@@ -210,7 +246,10 @@ fn planned(
     if !rows.is_empty() {
         return Planned::ambiguous(
             id,
-            format!("the id is in {}; choose one with --table", tables.join(" and ")),
+            format!(
+                "the id is in {}; choose one with --table",
+                tables.join(" and ")
+            ),
         );
     }
     let target = |stream_id| Target {
@@ -232,14 +271,22 @@ fn planned(
         );
         objections.push(Objection::new("processed", message));
     } else if row.processed_at.is_some() {
-        objections.push(Objection::new("processed", "the row has already been processed"));
+        objections.push(Objection::new(
+            "processed",
+            "the row has already been processed",
+        ));
     }
     // An event that waits for the head of its stream keeps its lease, but can't run until it is stored (facts §4).
     let may_be_running = row.leased(now) && !row.awaits_stream_head();
-    if let Some(holder) = row.instance_id.filter(|holder| may_be_running && live.contains(holder)) {
+    if let Some(holder) = row
+        .instance_id
+        .filter(|holder| may_be_running && live.contains(holder))
+    {
         let message = format!("live instance {holder} is working on it");
         objections.push(Objection::unless("--steal", "leased", message));
-        warnings.push(format!("instance {holder} may overwrite this change when it reports its result"));
+        warnings.push(format!(
+            "instance {holder} may overwrite this change when it reports its result"
+        ));
     }
     Planned {
         named: id,
@@ -252,15 +299,28 @@ fn planned(
 }
 
 /// Warns about parked rows that are about to run, saying who parked them, when and why.
-pub async fn warn_about_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkRow>]) -> Result<()> {
+pub async fn warn_about_parked(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<WorkRow>],
+) -> Result<()> {
     let now = tx.now();
     let parked = rows(planned.iter()).filter(|row| !is_due(row.scheduled_for, now));
     let parks = parks::latest(tx, &parked.map(|row| row.message_id).collect::<Vec<_>>()).await?;
     for item in planned {
         let Some(row) = &item.facts else { continue };
-        let Some(park) = parks.iter().find(|park| park.holds(row)) else { continue };
-        let Park { actor, started_at, reason, .. } = park;
-        item.warnings.push(format!("{actor} parked it {}: {reason}", started_at.ago(now)));
+        let Some(park) = parks.iter().find(|park| park.holds(row)) else {
+            continue;
+        };
+        let Park {
+            actor,
+            started_at,
+            reason,
+            ..
+        } = park;
+        item.warnings.push(format!(
+            "{actor} parked it {}: {reason}",
+            started_at.ago(now)
+        ));
     }
     Ok(())
 }
@@ -271,7 +331,11 @@ pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
     let message = format!(
         "it belongs to schedule {schedule} and must run at most once; it may already have run and would run again"
     );
-    Some(Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message))
+    Some(Objection::unless(
+        BREAK_AT_MOST_ONCE,
+        "at-most-once",
+        message,
+    ))
 }
 
 /// Objects to rescheduling a row that waits to be coalesced.
@@ -281,7 +345,9 @@ pub fn coalescing(row: &WorkRow) -> Option<Objection> {
     coalesces(row).map(|message| {
         Objection::new(
             "coalescing",
-            format!("{message}; it is never claimed, and the grouping worker controls its schedule"),
+            format!(
+                "{message}; it is never claimed, and the grouping worker controls its schedule"
+            ),
         )
     })
 }
@@ -289,7 +355,9 @@ pub fn coalescing(row: &WorkRow) -> Option<Objection> {
 /// A sentence that says that the row waits to be coalesced, if it does.
 pub fn coalesces(row: &WorkRow) -> Option<String> {
     let group = row.coalesce_group.as_ref()?;
-    Some(format!("it is waiting to be grouped with other messages (group {group})"))
+    Some(format!(
+        "it is waiting to be grouped with other messages (group {group})"
+    ))
 }
 
 /// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is the value of
@@ -312,19 +380,27 @@ pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
 /// Locks the rows table by table, in a fixed order. Waits for a single row, but skips locked rows if there are several.
 ///
 /// Fills `lines` first, so that long queues are not read while the locks are held.
-pub async fn lock(tx: &mut AuditedTx<'_>, found: Vec<Planned<WorkRow>>, lines: &Lines) -> Result<Locks> {
+pub async fn lock(
+    tx: &mut AuditedTx<'_>,
+    found: Vec<Planned<WorkRow>>,
+    lines: &Lines,
+) -> Result<Locks> {
     lines.look(tx, &found).await?;
     let wait = found.len() == 1;
     let mut locked = BTreeSet::new();
     for table in WorkTable::ALL {
-        let ids: Vec<Uuid> =
-            rows(found.iter()).filter(|row| row.table == table).map(|row| row.message_id).collect();
+        let ids: Vec<Uuid> = rows(found.iter())
+            .filter(|row| row.table == table)
+            .map(|row| row.message_id)
+            .collect();
         locked.extend(work_rows::lock(tx, table, &ids, wait).await?);
     }
     Ok(Locks::new(locked, found))
 }
 
-pub fn rows<'a>(planned: impl Iterator<Item = &'a Planned<WorkRow>>) -> impl Iterator<Item = &'a WorkRow> {
+pub fn rows<'a>(
+    planned: impl Iterator<Item = &'a Planned<WorkRow>>,
+) -> impl Iterator<Item = &'a WorkRow> {
     planned.filter_map(|item| item.facts.as_ref())
 }
 
@@ -340,7 +416,8 @@ pub async fn reschedule(
 ) -> Result<Vec<Outcome>> {
     let (now, mut changed, mut notified) = (tx.now(), BTreeSet::new(), BTreeMap::new());
     let given = |row: &WorkRow| {
-        let mut given = json!({"scheduled_for": schedule(row), "instance_id": null, "lease_expiry": null});
+        let mut given =
+            json!({"scheduled_for": schedule(row), "instance_id": null, "lease_expiry": null});
         if reset_attempts {
             given["attempts"] = json!(0);
             given["failures"] = json!(row.failures.map(|_| 0));
@@ -372,16 +449,21 @@ pub async fn reschedule(
             .collect();
         let operation = tx.operation_id();
         let change = async |tx: &mut AuditedTx<'_>| {
-            let (stateless, whole): (Vec<&WorkRow>, Vec<&WorkRow>) =
-                of_table.iter().map(|(_, row)| *row).partition(|row| row.state_missing);
+            let (stateless, whole): (Vec<&WorkRow>, Vec<&WorkRow>) = of_table
+                .iter()
+                .map(|(_, row)| *row)
+                .partition(|row| row.state_missing);
             let rows = whole.into_iter().map(|row| (row.message_id, given(row)));
             let mut changed = schedules::reschedule(tx, table, rows).await?;
             if !stateless.is_empty() {
                 let ids: Vec<Uuid> = stateless.iter().map(|row| row.message_id).collect();
-                let times: Vec<Option<Instant>> = stateless.iter().map(|row| schedule(row)).collect();
+                let times: Vec<Option<Instant>> =
+                    stateless.iter().map(|row| schedule(row)).collect();
                 changed.extend(schedules::give_state(tx, &ids, &times).await?);
             }
-            renewals.apply(tx, of_table.iter().map(|(_, row)| *row), &changed).await?;
+            renewals
+                .apply(tx, of_table.iter().map(|(_, row)| *row), &changed)
+                .await?;
             Ok(changed)
         };
         changed.extend(compared::change_rows(tx, table, operation, items, change).await?);
@@ -397,7 +479,9 @@ pub async fn reschedule(
     let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
         Some(row) if changed.contains(&row.message_id) => {
             let scheduled_for = schedule(row);
-            let notified = notified.get(&row.table).filter(|_| is_due(scheduled_for, now));
+            let notified = notified
+                .get(&row.table)
+                .filter(|_| is_due(scheduled_for, now));
             let mut after = given(row);
             after["scheduled_for_before"] = json!(row.scheduled_for);
             after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
@@ -442,5 +526,7 @@ pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<Strin
 
 /// The `--table` flag for a suggested command. An id that is in two tables needs it.
 pub fn table_flag(table: Option<WorkTable>) -> String {
-    table.map(|table| format!(" --table {}", table.name())).unwrap_or_default()
+    table
+        .map(|table| format!(" --table {}", table.name()))
+        .unwrap_or_default()
 }

@@ -57,7 +57,13 @@ impl Renewals {
         now: Instant,
         table: Option<WorkTable>,
     ) {
-        let Some(row) = item.facts.as_ref().filter(|row| row.table == WorkTable::Inbox) else { return };
+        let Some(row) = item
+            .facts
+            .as_ref()
+            .filter(|row| row.table == WorkTable::Inbox)
+        else {
+            return;
+        };
         let runs = due.map_or(now, |due| due.max(now));
         let young = row.created_at > runs.saturating_sub(retention / 2);
         let helps = runs <= now.saturating_add(retention).saturating_sub(MARGIN);
@@ -66,7 +72,8 @@ impl Renewals {
             return check(item, due, retention, now, table);
         }
         self.0.borrow_mut().insert(row.message_id);
-        item.effect.push_str("; received_at is reset to now so that the service doesn't delete it first");
+        item.effect
+            .push_str("; received_at is reset to now so that the service doesn't delete it first");
     }
 
     pub fn has(&self, row: &WorkRow) -> bool {
@@ -103,7 +110,8 @@ pub fn check(
     let Some(row) = &item.facts else { return };
     match fate(row, due, retention, now, table) {
         Some(message) if due.is_some_and(|due| due > now) => {
-            item.objections.push(Objection::unless(ACCEPT_DELETION, "deletion", message));
+            item.objections
+                .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
         }
         warning => item.warnings.extend(warning),
     }

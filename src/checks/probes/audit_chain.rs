@@ -30,13 +30,20 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     match follow(before, &records).and_then(|chain| chain.finish(end, &head.hash)) {
         Err((sequence, found)) => return Ok(broken_at(sequence, found)),
         Ok(()) if records.is_empty() => {
-            return Ok(Reading::new([Value::Known(0.0)], "the audit log is empty".to_owned(), VERIFY));
+            return Ok(Reading::new(
+                [Value::Known(0.0)],
+                "the audit log is empty".to_owned(),
+                VERIFY,
+            ));
         }
         Ok(()) => {}
     }
     let compared = match audit::difference_at_end(tx, TAIL).await? {
         Some(Some(found)) => {
-            return Ok(broken(format!("entry {} doesn't match the data it records", found.sequence)));
+            return Ok(broken(format!(
+                "entry {} doesn't match the data it records",
+                found.sequence
+            )));
         }
         Some(None) => "intact and match the data they record",
         None => "intact, but were not compared with the data they record before the timeout",
@@ -51,7 +58,9 @@ fn follow(before: i64, records: &[Record]) -> Result<Chain, (i64, Break)> {
         Some(first) if before > 0 => Chain::after(before, &first.previous_hash),
         _ => Chain::default(),
     };
-    records.iter().try_for_each(|record| chain.follow(&record.link()))?;
+    records
+        .iter()
+        .try_for_each(|record| chain.follow(&record.link()))?;
     Ok(chain)
 }
 

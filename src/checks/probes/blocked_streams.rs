@@ -17,8 +17,13 @@ pub(in crate::checks) const PROBE: Probe = Probe {
         Measure::count("stalled-streams", "0", "10"),
     ],
     prefetch: |tx, options| {
-        let circumstances = streams::ask_circumstances(tx).into_iter().chain([streams::ask_large_tables()]);
-        overview::ask(tx, options.min_attempts).into_iter().chain(circumstances).collect()
+        let circumstances = streams::ask_circumstances(tx)
+            .into_iter()
+            .chain([streams::ask_large_tables()]);
+        overview::ask(tx, options.min_attempts)
+            .into_iter()
+            .chain(circumstances)
+            .collect()
     },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -27,7 +32,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let circumstances = cache.circumstances(tx).await?.clone();
     let found = cache.streams(tx).await?;
     let (survey, streams) = (found.survey(), found.survey().streams);
-    let value = if survey.partial || streams.more { Value::at_least } else { Value::count };
+    let value = if survey.partial || streams.more {
+        Value::at_least
+    } else {
+        Value::count
+    };
     let mut message = survey.sentence(circumstances.standstill(), SurveyScope::All);
     if let Some(gap) = found.gaps.first() {
         message = format!("{message} ({gap})");
@@ -45,13 +54,20 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         }
     };
     let reading = Reading::new([value(streams.all), value(streams.stuck)], message, command);
-    Ok(if survey.lanes == 0 { reading } else { reading.need(need, None) })
+    Ok(if survey.lanes == 0 {
+        reading
+    } else {
+        reading.need(need, None)
+    })
 }
 
 /// Says how many messages wait behind the stuck heads, provided that all of them were counted.
 fn behind(found: &BlockedLanes, circumstances: &Circumstances, stalled: i64) -> String {
-    let stalls =
-        |lane: &&Blocked| lane.head.as_read().is_some_and(|head| cause(head, circumstances).stalls());
+    let stalls = |lane: &&Blocked| {
+        lane.head
+            .as_read()
+            .is_some_and(|head| cause(head, circumstances).stalls())
+    };
     let counted = |lane: &Blocked| match lane.head.as_read() {
         Some(head) if head.row.table == WorkTable::Inbox && !head.row.is_unstored => Some(0),
         _ => lane.followers,

@@ -11,7 +11,11 @@ pub(in crate::checks) const PROBE: Probe = Probe {
     name: "dead-letters",
     measures: &[Measure::count("dead-letters", "0", "100")],
     prefetch: |tx, options| {
-        vec![dead_letter_totals::ask(tx, options.new_within, options.dead_letters_by_hour)]
+        vec![dead_letter_totals::ask(
+            tx,
+            options.new_within,
+            options.dead_letters_by_hour,
+        )]
     },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -31,7 +35,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     Ok(match totals.needing_decision() {
         0 => reading,
         waiting => {
-            let need = counted(waiting, "dead letter needs a decision", "dead letters need a decision");
+            let need = counted(
+                waiting,
+                "dead letter needs a decision",
+                "dead letters need a decision",
+            );
             reading.need(need, Some("dlq groups --status needs-decision"))
         }
     })

@@ -28,11 +28,18 @@ pub(super) const REWINDS: Probe = probe!(Topic::Rewinds, warning: "0", critical:
 pub(super) const MAINTENANCE: Probe = probe!(Topic::Maintenance, warning: "0", critical: "");
 
 fn extent(options: &CheckOptions) -> Extent {
-    if options.named { Extent::Whole } else { Extent::Quick }
+    if options.named {
+        Extent::Whole
+    } else {
+        Extent::Quick
+    }
 }
 
 fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Statement> {
-    streams::ask_circumstances(tx).into_iter().chain(health::ask(tx, topic, extent(options))).collect()
+    streams::ask_circumstances(tx)
+        .into_iter()
+        .chain(health::ask(tx, topic, extent(options)))
+        .collect()
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Result<Reading> {
@@ -43,8 +50,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Res
         around => around?,
     };
     let Some(symptoms) = health::symptoms(tx, topic, extent, around).await? else {
-        let skipped =
-            "not checked, because the schema lacks this feature or the role lacks grants".to_owned();
+        let skipped = "not checked, because the schema lacks this feature or the role lacks grants"
+            .to_owned();
         return Ok(if named {
             Reading::new([Value::Unknown], skipped, "doctor")
         } else {

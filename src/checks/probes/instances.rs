@@ -19,7 +19,13 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let circumstances = cache.circumstances(tx).await?;
-    let count = |live: bool| circumstances.instances.iter().filter(|instance| instance.live == live).count();
+    let count = |live: bool| {
+        circumstances
+            .instances
+            .iter()
+            .filter(|instance| instance.live == live)
+            .count()
+    };
     let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
     let (live, gone) = (count(true), count(false));
     // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a recent heartbeat.
@@ -29,13 +35,18 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         return Ok(Reading::new(values, message, "doctor"));
     }
     if let Some(problem) = circumstances.all_instances_idle() {
-        return Ok(Reading::of_problem([live, gone, problem.count].map(Value::count), problem));
+        return Ok(Reading::of_problem(
+            [live, gone, problem.count].map(Value::count),
+            problem,
+        ));
     }
     let alive = counted(live, "instance is running", "instances are running");
     let mut message = format!("{alive}, {gone} gone");
     for stopped in circumstances.stopped() {
         message = format!("{message}; {stopped}");
     }
-    Ok(Reading::new([live, gone, 0].map(Value::count), message, "doctor")
-        .need("no instance is running, so no messages are processed", None))
+    Ok(
+        Reading::new([live, gone, 0].map(Value::count), message, "doctor")
+            .need("no instance is running, so no messages are processed", None),
+    )
 }

@@ -20,7 +20,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let Some(last) = found.first() else {
         // There are usually none, so only say so if this check was requested by name.
         return Ok(match cache.options.named {
-            true => Reading::new(values, "no interrupted operations".to_owned(), "operation list"),
+            true => Reading::new(
+                values,
+                "no interrupted operations".to_owned(),
+                "operation list",
+            ),
             false => Reading::nothing(),
         });
     };

@@ -39,26 +39,46 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         never += i64::from(check.is_none());
         unknown += i64::from(check.is_some_and(|check| !known(check)));
         critical_unknown |= one.severity == Severity::Critical && !check.is_some_and(known);
-        oldest = oldest.into_iter().chain(check.map(|check| check.checked_at)).min();
+        oldest = oldest
+            .into_iter()
+            .chain(check.map(|check| check.checked_at))
+            .min();
     }
-    let (open, critical) =
-        checks.iter().fold((0, 0), |(open, critical), one| (open + one.open, critical + one.critical));
+    let (open, critical) = checks.iter().fold((0, 0), |(open, critical), one| {
+        (open + one.open, critical + one.critical)
+    });
     // An unchecked invariant may be violated too, which makes the count a lower bound.
-    let value = |partly: bool| if partly { Value::at_least } else { Value::count };
+    let value = |partly: bool| {
+        if partly {
+            Value::at_least
+        } else {
+            Value::count
+        }
+    };
     let age = oldest.and_then(|oldest| Some(tx.now().since(oldest)?.as_secs_f64().floor()));
-    let mut message =
-        format!("{}, {critical} of them critical", counted(open, "open finding", "open findings"));
+    let mut message = format!(
+        "{}, {critical} of them critical",
+        counted(open, "open finding", "open findings")
+    );
     let mut mention = |count: i64, one: &str, many: &str| {
         if count > 0 {
             message = format!("{message}; {}", counted(count, one, many));
         }
     };
-    mention(never, "invariant was never checked", "invariants were never checked");
+    mention(
+        never,
+        "invariant was never checked",
+        "invariants were never checked",
+    );
     mention(unknown, "could not be checked", "could not be checked");
     if let Some(oldest) = oldest {
         message = format!("{message}; checked {}", oldest.relative_to(tx.now()));
     }
-    let command = if open > 0 { "finding list --state open" } else { "invariant check" };
+    let command = if open > 0 {
+        "finding list --state open"
+    } else {
+        "invariant check"
+    };
     let values = [
         value(never + unknown > 0)(open),
         value(critical_unknown)(critical),
@@ -69,7 +89,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         (0, 0) => reading.need("the invariants have not been checked recently", None),
         (0, _) => reading,
         (open, _) => {
-            let found = counted(open, "invariant finding is open", "invariant findings are open");
+            let found = counted(
+                open,
+                "invariant finding is open",
+                "invariant findings are open",
+            );
             reading.need(found, None)
         }
     })

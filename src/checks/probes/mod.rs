@@ -92,11 +92,21 @@ pub struct Measure {
 
 impl Measure {
     const fn count(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
-        Self { label, unit: Unit::Count, warning, critical }
+        Self {
+            label,
+            unit: Unit::Count,
+            warning,
+            critical,
+        }
     }
 
     const fn age(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
-        Self { label, unit: Unit::Age, warning, critical }
+        Self {
+            label,
+            unit: Unit::Age,
+            warning,
+            critical,
+        }
     }
 }
 
@@ -125,33 +135,63 @@ pub struct Need {
 impl Reading {
     /// The result for a feature that is not in use.
     fn nothing() -> Self {
-        Self { values: Vec::new(), message: String::new(), command: String::new(), need: None }
+        Self {
+            values: Vec::new(),
+            message: String::new(),
+            command: String::new(),
+            need: None,
+        }
     }
 
     fn new(values: impl Into<Vec<Value>>, message: String, command: impl Into<String>) -> Self {
-        Self { values: values.into(), message, command: command.into(), need: None }
+        Self {
+            values: values.into(),
+            message,
+            command: command.into(),
+            need: None,
+        }
     }
 
     fn of_problem(values: impl Into<Vec<Value>>, problem: Problem) -> Self {
         let remedy = Some(format!("{}. {}.", problem.detail, problem.remedy));
         let reading = Self::new(values, problem.to_string(), &problem.command);
-        Self { need: Some(Need { text: problem.summary, command: problem.command, remedy }), ..reading }
+        Self {
+            need: Some(Need {
+                text: problem.summary,
+                command: problem.command,
+                remedy,
+            }),
+            ..reading
+        }
     }
 
     /// Sets what needs attention. `command` defaults to the check's own.
     fn need(self, text: impl Into<String>, command: Option<&str>) -> Self {
         let command = command.unwrap_or(&self.command).to_owned();
-        Self { need: Some(Need { text: text.into(), command, remedy: None }), ..self }
+        Self {
+            need: Some(Need {
+                text: text.into(),
+                command,
+                remedy: None,
+            }),
+            ..self
+        }
     }
 }
 
 /// Reports a count of sagas, as a lower bound if some could not be read.
 fn of_sagas(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
     match sagas.unread.first() {
-        _ if sagas.kinds == 0 => {
-            Reading::new([Value::count(0)], "no sagas are configured".to_owned(), "config show")
-        }
-        Some(why) => Reading::new([Value::at_least(count)], format!("at least {message} ({why})"), command),
+        _ if sagas.kinds == 0 => Reading::new(
+            [Value::count(0)],
+            "no sagas are configured".to_owned(),
+            "config show",
+        ),
+        Some(why) => Reading::new(
+            [Value::at_least(count)],
+            format!("at least {message} ({why})"),
+            command,
+        ),
         None => Reading::new([Value::count(count)], message, command),
     }
 }

@@ -18,9 +18,15 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let states = cache.states(tx).await?;
-    let waiting = states.iter().filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
+    let waiting = states
+        .iter()
+        .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
     let Some((since, table)) = waiting.min() else {
-        return Ok(Reading::new([Value::Known(0.0)], "no rows are waiting".to_owned(), COMMAND));
+        return Ok(Reading::new(
+            [Value::Known(0.0)],
+            "no rows are waiting".to_owned(),
+            COMMAND,
+        ));
     };
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
     let age = match now.since(since) {
@@ -32,8 +38,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
         None => format!("the oldest waiting {table} row is dated {since}"),
     };
-    let waited = now.since(since).map_or_else(|| "for an unknown time".to_owned(), coarse);
-    let place = if table == WorkTable::Perspective { "projection" } else { table.name() };
+    let waited = now
+        .since(since)
+        .map_or_else(|| "for an unknown time".to_owned(), coarse);
+    let place = if table == WorkTable::Perspective {
+        "projection"
+    } else {
+        table.name()
+    };
     let need = format!("{place} messages have waited {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
     Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))

@@ -16,7 +16,11 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let found = checks::parked_overdue(tx).await?;
-    let mut message = counted(found.rows, "parked row is overdue", "parked rows are overdue");
+    let mut message = counted(
+        found.rows,
+        "parked row is overdue",
+        "parked rows are overdue",
+    );
     let command = match (found.until, found.first) {
         (Some(until), Some(first)) => {
             message = format!("{message}, the oldest was due {}", until.relative_to(now));
@@ -24,6 +28,10 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         }
         _ => "backlog".to_owned(),
     };
-    let need = counted(found.rows, "parked message is overdue", "parked messages are overdue");
+    let need = counted(
+        found.rows,
+        "parked message is overdue",
+        "parked messages are overdue",
+    );
     Ok(Reading::new([Value::count(found.rows)], message, command).need(need, None))
 }

@@ -8,7 +8,10 @@ use crate::store::record::checks;
 
 pub(in crate::checks) const PROBE: Probe = Probe {
     name: "pending-approvals",
-    measures: &[Measure::count("pending-approvals", "0", ""), Measure::count("broken-glass", "0", "")],
+    measures: &[
+        Measure::count("pending-approvals", "0", ""),
+        Measure::count("broken-glass", "0", ""),
+    ],
     prefetch: |tx, _| vec![checks::ask_approvals(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -16,13 +19,20 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let found = checks::approvals(tx).await?;
-    let mut message =
-        counted(found.waiting, "operation is waiting for approval", "operations are waiting for approval");
+    let mut message = counted(
+        found.waiting,
+        "operation is waiting for approval",
+        "operations are waiting for approval",
+    );
     if let Some(since) = found.since {
         message = format!("{message}, the oldest planned {}", since.relative_to(now));
     }
     if let Some(actor) = &found.broken_by {
-        let broken = counted(found.broken, "operation skipped approval", "operations skipped approval");
+        let broken = counted(
+            found.broken,
+            "operation skipped approval",
+            "operations skipped approval",
+        );
         message = format!("{message}; {broken} in the last day, most recently by {actor}");
     }
     let command = match (found.first_waiting, found.last_broken) {
@@ -32,11 +42,21 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         (None, None) => "operation list".to_owned(),
     };
     let need = match (found.waiting, found.broken) {
-        (0, broken) => counted(broken, "change skipped approval", "changes skipped approval"),
-        (waiting, _) => {
-            counted(waiting, "change is waiting for approval", "changes are waiting for approval")
-        }
+        (0, broken) => counted(
+            broken,
+            "change skipped approval",
+            "changes skipped approval",
+        ),
+        (waiting, _) => counted(
+            waiting,
+            "change is waiting for approval",
+            "changes are waiting for approval",
+        ),
     };
-    Ok(Reading::new([Value::count(found.waiting), Value::count(found.broken)], message, command)
-        .need(need, None))
+    Ok(Reading::new(
+        [Value::count(found.waiting), Value::count(found.broken)],
+        message,
+        command,
+    )
+    .need(need, None))
 }

@@ -9,7 +9,10 @@ use crate::store::record::requests;
 pub(in crate::checks) const PROBE: Probe = Probe {
     name: "runner",
     // Requests wait normally for a runner that cron starts.
-    measures: &[Measure::count("runner", "1:", ""), Measure::count("requests-waiting", "", "")],
+    measures: &[
+        Measure::count("runner", "1:", ""),
+        Measure::count("requests-waiting", "", ""),
+    ],
     prefetch: |tx, _| vec![requests::ask_runners(tx)],
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -20,6 +23,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         return Ok(Reading::nothing());
     }
     let message = runners.sentence(tx.now());
-    let reading = Reading::new([runners.alive, runners.waiting].map(Value::count), message.clone(), "doctor");
-    Ok(if runners.alive == 0 { reading.need(message, None) } else { reading })
+    let reading = Reading::new(
+        [runners.alive, runners.waiting].map(Value::count),
+        message.clone(),
+        "doctor",
+    );
+    Ok(if runners.alive == 0 {
+        reading.need(message, None)
+    } else {
+        reading
+    })
 }

@@ -9,17 +9,26 @@ use crate::store::service::visibility;
 
 pub(in crate::checks) const PROBE: Probe = Probe {
     name: "standby",
-    measures: &[Measure::age("standby", MAX_LAG_SECONDS, ""), Measure::count("standby-paused", "0", "")],
+    measures: &[
+        Measure::age("standby", MAX_LAG_SECONDS, ""),
+        Measure::count("standby-paused", "0", ""),
+    ],
     prefetch: |tx, _| visibility::ask_standby(tx),
     run: |tx, cache| Box::pin(run(tx, cache.options.named)),
 };
 
 async fn run(tx: &mut ReadTx<'_>, named: bool) -> Result<Reading> {
     let Some(standby) = visibility::standby(tx).await? else {
-        let primary = Reading::new([0, 0].map(Value::count), "this server is a primary".to_owned(), "doctor");
+        let primary = Reading::new(
+            [0, 0].map(Value::count),
+            "this server is a primary".to_owned(),
+            "doctor",
+        );
         return Ok(if named { primary } else { Reading::nothing() });
     };
-    let values =
-        [standby.lag_seconds.map_or(Value::Unknown, Value::count), Value::count(standby.paused.into())];
+    let values = [
+        standby.lag_seconds.map_or(Value::Unknown, Value::count),
+        Value::count(standby.paused.into()),
+    ];
     Ok(Reading::new(values, standby.to_string(), "doctor").need(standby.to_string(), None))
 }

@@ -22,5 +22,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     }
     // The library's sagas have their own check, so the list must leave them out to match this count.
     let may_have_library = lists_library && !library::read_models(tx).await?.is_empty();
-    Ok(reading.need(message, may_have_library.then_some("saga stuck --source configured")))
+    Ok(reading.need(
+        message,
+        may_have_library.then_some("saga stuck --source configured"),
+    ))
 }

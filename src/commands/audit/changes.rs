@@ -15,10 +15,14 @@ pub fn changes(
     after: Option<&Value>,
     shown: impl Fn(&Value) -> Value,
 ) -> Vec<String> {
-    let (Some(before), Some(Value::Object(after))) = (before, after) else { return Vec::new() };
+    let (Some(before), Some(Value::Object(after))) = (before, after) else {
+        return Vec::new();
+    };
     let mut changes = Vec::new();
     for (name, new) in after {
-        let Some(old) = column(before, name) else { continue };
+        let Some(old) = column(before, name) else {
+            continue;
+        };
         if plain(&old) != plain(new) {
             let [old, new] = [&old, new].map(|value| plain(&shown(&json!({name: value}))[name]));
             changes.push(format!("{name}: {old} → {new}"));
@@ -29,12 +33,18 @@ pub fn changes(
 
 /// Looks up a recorded field in the before-image, translating numeric codes to the names that the record uses.
 fn column(before: &Value, name: &str) -> Option<Value> {
-    let number = |column: &str| before.get(column)?.as_i64().and_then(|number| i32::try_from(number).ok());
+    let number = |column: &str| {
+        before
+            .get(column)?
+            .as_i64()
+            .and_then(|number| i32::try_from(number).ok())
+    };
     match name {
-        "status" if before.get("recovery_status").is_some() => {
-            number("recovery_status").map(|status| RecoveryStatus::from_i32(status).to_string().into())
+        "status" if before.get("recovery_status").is_some() => number("recovery_status")
+            .map(|status| RecoveryStatus::from_i32(status).to_string().into()),
+        "failure_reason" => {
+            number(name).map(|reason| FailureReason::from_i32(reason).to_string().into())
         }
-        "failure_reason" => number(name).map(|reason| FailureReason::from_i32(reason).to_string().into()),
         "disposition" => number("operator_disposition")
             .map(|disposition| Disposition::from_i32(disposition).to_string().into()),
         _ => before.get(name).cloned(),
@@ -63,20 +73,31 @@ mod tests {
 
     #[test]
     fn recorded_names_are_compared_with_their_numeric_columns() {
-        let before = json!({"recovery_status": 0, "operator_disposition": 0, "next_recovery_at": null});
+        let before =
+            json!({"recovery_status": 0, "operator_disposition": 0, "next_recovery_at": null});
         let after = json!({"status": "held", "disposition": "hold-indefinitely", "next_recovery_at": null,
             "before": {"status": "pending"}});
         assert_eq!(
             changes(Some(&before), Some(&after)),
-            ["status: pending → held", "disposition: none → hold-indefinitely"]
+            [
+                "status: pending → held",
+                "disposition: none → hold-indefinitely"
+            ]
         );
     }
 
     #[test]
     fn a_number_and_its_name_are_no_change() {
-        for (number, name) in [(2, "transport-exception"), (99, "unknown"), (42, "reason-42")] {
+        for (number, name) in [
+            (2, "transport-exception"),
+            (99, "unknown"),
+            (42, "reason-42"),
+        ] {
             let before = json!({"failure_reason": number});
-            assert!(changes(Some(&before), Some(&json!({"failure_reason": name}))).is_empty(), "{name}");
+            assert!(
+                changes(Some(&before), Some(&json!({"failure_reason": name}))).is_empty(),
+                "{name}"
+            );
         }
         let died = json!({"failure_reason": "max-attempts-exceeded"});
         assert_eq!(

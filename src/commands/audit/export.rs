@@ -26,8 +26,10 @@ impl Export {
         if context.console.layout().format == Format::Table {
             context.console.layout_mut().format = Format::Ndjson;
         }
-        let first =
-            context.store.read_bare(async |tx| audit::records(tx, 0, since.as_ref(), CHUNK).await).await?;
+        let first = context
+            .store
+            .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), CHUNK).await)
+            .await?;
         context.adopt_server_clock();
         let Context { console, store, .. } = context;
         let mut writer = console.report(&KIND)?;
@@ -36,11 +38,14 @@ impl Export {
             for record in records {
                 writer.row(&KIND, &record).map_err(output_failure)?;
             }
-            records =
-                store.read_bare(async |tx| audit::records(tx, last, since.as_ref(), CHUNK).await).await?;
+            records = store
+                .read_bare(async |tx| audit::records(tx, last, since.as_ref(), CHUNK).await)
+                .await?;
         }
         let count = writer.count();
-        writer.finish(None, &Summary::new()).map_err(output_failure)?;
+        writer
+            .finish(None, &Summary::new())
+            .map_err(output_failure)?;
         Ok(context.status_of_list(count))
     }
 }
@@ -57,13 +62,22 @@ pub static KIND: Kind<Record> = Kind {
         Column::new("sequence", "sequence number, starting at 1")
             .right()
             .shows(|record| record.sequence.into()),
-        Column::new("recorded_at", "when the entry was written").shows(|record| record.recorded_at.into()),
-        Column::new("operation_id", "ID of the related operation").shows(|record| record.operation_id.into()),
-        Column::new("previous_hash", "hash of the previous entry, in hexadecimal")
-            .shows(|record| hex(&record.previous_hash).into()),
-        Column::new("hash", "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal")
-            .shows(|record| hex(&record.hash).into()),
-        Column::new("body", "the JSON text that was hashed").shows(|record| record.body.clone().into()),
+        Column::new("recorded_at", "when the entry was written")
+            .shows(|record| record.recorded_at.into()),
+        Column::new("operation_id", "ID of the related operation")
+            .shows(|record| record.operation_id.into()),
+        Column::new(
+            "previous_hash",
+            "hash of the previous entry, in hexadecimal",
+        )
+        .shows(|record| hex(&record.previous_hash).into()),
+        Column::new(
+            "hash",
+            "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal",
+        )
+        .shows(|record| hex(&record.hash).into()),
+        Column::new("body", "the JSON text that was hashed")
+            .shows(|record| record.body.clone().into()),
     ],
     id: "operation_id",
     shape: Shape::List,

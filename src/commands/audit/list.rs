@@ -27,7 +27,13 @@ pub struct List {
     #[command(flatten)]
     filter: FilterFlags,
     /// Sort order, by start time
-    #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
@@ -72,7 +78,8 @@ impl List {
             Scope::Only | Scope::All => Vec::new(),
         };
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
-        let is_specific = flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
+        let is_specific =
+            flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
         let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
         let filter = OperationFilter {
             services,
@@ -86,14 +93,23 @@ impl List {
             idle: hides_idle.then_some(false),
             fair_to_actors: false,
         };
-        let hidden = OperationFilter { idle: Some(true), ..filter.clone() };
-        let mut changes =
-            Operations::new(context, filter, self.sort, "No matching changes in the audit log.");
+        let hidden = OperationFilter {
+            idle: Some(true),
+            ..filter.clone()
+        };
+        let mut changes = Operations::new(
+            context,
+            filter,
+            self.sort,
+            "No matching changes in the audit log.",
+        );
         let status = listing::run(context, &mut changes, &self.page).await?;
         let first_hidden =
             async |tx: &mut ReadTx<'_>| audit::list(tx, &hidden, TimeOrder::Newest, None, 1).await;
         if hides_idle && !context.store.read_bare(first_hidden).await?.is_empty() {
-            context.console.note("unattended runs that changed nothing are hidden; use --all to show them");
+            context
+                .console
+                .note("unattended runs that changed nothing are hidden; use --all to show them");
         }
         if changes.showed_own {
             context.next_step("to undo your last change", &command!("undo"));
@@ -112,7 +128,11 @@ pub async fn operations(
         Scope::Named(services) => services.clone(),
         Scope::Only | Scope::All => Vec::new(),
     };
-    let filter = OperationFilter { services, states, ..OperationFilter::default() };
+    let filter = OperationFilter {
+        services,
+        states,
+        ..OperationFilter::default()
+    };
     let empty_note = "No operations are awaiting approval, planned or running.";
     let mut open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &mut open, page).await?;
@@ -154,13 +174,25 @@ impl Operations {
     ) -> Self {
         let wide = context.console.layout().wide;
         let actor = context.actor().ok().map(|actor| actor.name);
-        Self { filter, order, wide, actor, showed_own: false, unfinished: None, empty_note }
+        Self {
+            filter,
+            order,
+            wide,
+            actor,
+            showed_own: false,
+            unfinished: None,
+            empty_note,
+        }
     }
 }
 
 /// The item counts of a settled operation, or the state of any other.
 fn result(row: &Operation) -> String {
-    if row.state == "settled" { counts(row) } else { row.state.clone() }
+    if row.state == "settled" {
+        counts(row)
+    } else {
+        row.state.clone()
+    }
 }
 
 /// `5 replayed, 3 skipped`.
@@ -169,29 +201,61 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
         return looks::count(&row.selection);
     }
     let past = row.action.parse().map_or("done", Action::past);
-    let counts =
-        [(row.done, past), (row.skipped, "skipped"), (row.failed, "failed"), (row.pending, "not done")];
+    let counts = [
+        (row.done, past),
+        (row.skipped, "skipped"),
+        (row.failed, "failed"),
+        (row.pending, "not done"),
+    ];
     let some = counts.iter().filter(|(count, _)| *count > 0);
-    let some: Vec<String> = some.map(|(count, what)| format!("{count} {what}")).collect();
-    if some.is_empty() { "nothing to do".to_owned() } else { some.join(", ") }
+    let some: Vec<String> = some
+        .map(|(count, what)| format!("{count} {what}"))
+        .collect();
+    if some.is_empty() {
+        "nothing to do".to_owned()
+    } else {
+        some.join(", ")
+    }
 }
 
 /// The lines below a row: the reason, any error, whether it was undone, and how to see more.
 fn details(row: &Operation) -> Vec<String> {
-    let ticket = row.ticket.as_ref().map(|ticket| format!(" ({ticket})")).unwrap_or_default();
+    let ticket = row
+        .ticket
+        .as_ref()
+        .map(|ticket| format!(" ({ticket})"))
+        .unwrap_or_default();
     let items = (row.state != "settled" && row.matched > 0).then(|| counts(row));
-    let error = row.error.as_deref().map(|error| format!("error: {}", first_line(error)));
-    let undoes = row.parameters["operation"].as_str().filter(|_| row.action == Action::Undo.name());
+    let error = row
+        .error
+        .as_deref()
+        .map(|error| format!("error: {}", first_line(error)));
+    let undoes = row.parameters["operation"]
+        .as_str()
+        .filter(|_| row.action == Action::Undo.name());
     let undoes = undoes.map(|operation| format!("undoes {operation}"));
     let undone = row.undone.map(|undone| match undone >= row.done {
         true => "later undone".to_owned(),
         false => format!("{undone} of {} later undone", row.done),
     });
-    let repair = row.parameters["repair"].as_str().filter(|_| row.action == Action::Reconcile.name());
+    let repair = row.parameters["repair"]
+        .as_str()
+        .filter(|_| row.action == Action::Reconcile.name());
     let repair = repair.map(|repair| format!("repair: {repair}"));
     let more = command!("audit show {}", row.operation_id).line();
     let reason = format!("{}{ticket}", row.reason);
-    [Some(reason), repair, items, error, undoes, undone, Some(more)].into_iter().flatten().collect()
+    [
+        Some(reason),
+        repair,
+        items,
+        error,
+        undoes,
+        undone,
+        Some(more),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 /// The time at which an operation ran, and its id.
@@ -221,7 +285,14 @@ impl listing::List for Operations {
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Operation>> {
-        audit::list(tx, &self.filter, self.order, after.map(|after| *after.key.key()), limit).await
+        audit::list(
+            tx,
+            &self.filter,
+            self.order,
+            after.map(|after| *after.key.key()),
+            limit,
+        )
+        .await
     }
 
     fn key(&self, row: &Operation) -> Place {
@@ -233,17 +304,26 @@ impl listing::List for Operations {
     }
 
     fn note_shown(&mut self, row: &Operation) {
-        self.showed_own |= row.action != Action::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
+        self.showed_own |=
+            row.action != Action::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
         let unfinished = &mut self.unfinished;
-        let first = unfinished.as_ref().is_none_or(|(_, state)| row.state == "running" && state != "running");
-        let open = matches!(row.state.as_str(), "awaiting-approval" | "planned" | "running");
+        let first = unfinished
+            .as_ref()
+            .is_none_or(|(_, state)| row.state == "running" && state != "running");
+        let open = matches!(
+            row.state.as_str(),
+            "awaiting-approval" | "planned" | "running"
+        );
         if first && open && row.pending > 0 {
             *unfinished = Some((row.operation_id, row.state.clone()));
         }
     }
 
     fn line(&self, operation: Operation) -> Decoded<OperationLine> {
-        Decoded::Read(OperationLine { operation, with_details: !self.wide })
+        Decoded::Read(OperationLine {
+            operation,
+            with_details: !self.wide,
+        })
     }
 }
 
@@ -254,7 +334,10 @@ pub struct OperationLine {
 
 /// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or `NAME@HOST`.
 fn other_role(operation: &Operation) -> Option<String> {
-    let role = operation.applied_by_role.as_deref().unwrap_or(&operation.database_role);
+    let role = operation
+        .applied_by_role
+        .as_deref()
+        .unwrap_or(&operation.database_role);
     let rest = operation.ran_by().strip_prefix(role);
     let is_named_after_role = rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'));
     (!is_named_after_role).then(|| format!("as {role}"))

@@ -59,7 +59,10 @@ impl Prune {
         let step = OneStep::new(context, Action::Prune, &self.change)?;
         let older_than = match self.older_than {
             None => {
-                let set = context.settings.retention_items.known("how long saved rows are kept")?;
+                let set = context
+                    .settings
+                    .retention_items
+                    .known("how long saved rows are kept")?;
                 set.as_ref().map(|set| set.value)
             }
             given => given,
@@ -72,18 +75,24 @@ impl Prune {
         if older_than < LEAST_RETENTION {
             return Err(Error::usage("saved rows must be kept for at least one day"));
         }
-        let plan = context.store.read(async |tx| read_plan(tx, older_than).await).await?;
+        let plan = context
+            .store
+            .read(async |tx| read_plan(tx, older_than).await)
+            .await?;
         for (why, images) in &plan.stay {
-            context
-                .console
-                .note(&format!("keeping the saved rows of {}: {why}", counted(*images, "item", "items")));
+            context.console.note(&format!(
+                "keeping the saved rows of {}: {why}",
+                counted(*images, "item", "items")
+            ));
         }
         let age = json!({"older_than_seconds": older_than.as_secs()});
         step.service(&plan.service)
             .items(planned(&plan.parts))
             .selection(age.clone())
             .parameters(age)
-            .run(context, async |context, request| prune(context, request, &plan, older_than).await)
+            .run(context, async |context, request| {
+                prune(context, request, &plan, older_than).await
+            })
             .await
     }
 }
@@ -97,8 +106,15 @@ async fn prune(
     let mut done: Vec<PrunedPart> = Vec::new();
     let mut operations = Vec::new();
     for batch in batches(&plan.parts) {
-        let named = batch.iter().map(|(operation, _)| operation.to_string()).collect();
-        let request = Request { operation_id: Uuid::now_v7(), named, ..request.clone() };
+        let named = batch
+            .iter()
+            .map(|(operation, _)| operation.to_string())
+            .collect();
+        let request = Request {
+            operation_id: Uuid::now_v7(),
+            named,
+            ..request.clone()
+        };
         let work = async |tx: &mut AuditedTx<'_>| {
             let pruned = retention::prune(tx, older_than, &batch).await?;
             let outcomes = outcomes_of(&pruned);
@@ -114,18 +130,37 @@ async fn prune(
         operations.push(settled.operation_id);
     }
     let operation_id = operations.last().copied().unwrap_or(request.operation_id);
-    let conclusion =
-        OneStep::report(context, Action::Prune, &Settled { operation_id, outcomes: outcomes_of(&done) })?;
+    let conclusion = OneStep::report(
+        context,
+        Action::Prune,
+        &Settled {
+            operation_id,
+            outcomes: outcomes_of(&done),
+        },
+    )?;
     if operations.len() > 1 {
-        let all = operations.iter().map(Uuid::to_string).collect::<Vec<_>>().join(" ");
-        context.console.note(&format!("pruned in {} operations: {all}", operations.len()));
+        let all = operations
+            .iter()
+            .map(Uuid::to_string)
+            .collect::<Vec<_>>()
+            .join(" ");
+        context
+            .console
+            .note(&format!("pruned in {} operations: {all}", operations.len()));
     }
-    Ok(if operations.is_empty() { context.status_of_list(0).into() } else { conclusion })
+    Ok(if operations.is_empty() {
+        context.status_of_list(0).into()
+    } else {
+        conclusion
+    })
 }
 
 async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
-    let mut plan =
-        Plan { service: tx.capabilities().service.clone(), parts: Vec::new(), stay: BTreeMap::new() };
+    let mut plan = Plan {
+        service: tx.capabilities().service.clone(),
+        parts: Vec::new(),
+        stay: BTreeMap::new(),
+    };
     let mut candidates = Vec::new();
     for part in retention::parts(tx, older_than).await? {
         match why_it_stays(part.stays.as_deref()) {
@@ -137,10 +172,14 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
         let keys: Vec<PartKey> = batch.iter().map(|(_, part)| part.key()).collect();
         let needed = retention::needed(tx, &keys).await?;
         for (images, part) in batch {
-            let kept = needed.get(&part.key()).map_or(0, |items| items.len() as i64);
+            let kept = needed
+                .get(&part.key())
+                .map_or(0, |items| items.len() as i64);
             if kept > 0 {
-                *plan.stay.entry("their messages are waiting or dead-lettered".to_owned()).or_default() +=
-                    kept;
+                *plan
+                    .stay
+                    .entry("their messages are waiting or dead-lettered".to_owned())
+                    .or_default() += kept;
             }
             if *images > kept {
                 plan.parts.push((part.clone(), images - kept));
@@ -154,7 +193,10 @@ fn why_it_stays(code: Option<&str>) -> Option<String> {
     Some(match code? {
         "kept" => "`dlq restore` may need them".to_owned(),
         "in-use" => "an unfinished undo or restore uses them".to_owned(),
-        _ => format!("they don't match the audit log; run {} for details", command!("audit verify")),
+        _ => format!(
+            "they don't match the audit log; run {} for details",
+            command!("audit verify")
+        ),
     })
 }
 
@@ -163,7 +205,10 @@ fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
     let mut batches: Vec<Vec<PartKey>> = Vec::new();
     let mut room = 0;
     for (part, images) in parts {
-        match batches.last_mut().filter(|batch| batch.len() < PARTS && *images <= room) {
+        match batches
+            .last_mut()
+            .filter(|batch| batch.len() < PARTS && *images <= room)
+        {
             Some(batch) => batch.push(part.key()),
             None => {
                 batches.push(vec![part.key()]);
@@ -186,7 +231,10 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
         }
     }
     let describe = |(outcome, images): (Outcome, i64)| Outcome {
-        message: format!("would delete the saved rows of {}", counted(images, "item", "items")),
+        message: format!(
+            "would delete the saved rows of {}",
+            counted(images, "item", "items")
+        ),
         ..outcome
     };
     outcomes.into_iter().map(describe).collect()
@@ -197,7 +245,10 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
     let mut sums: Vec<(Uuid, i64, i64, Option<&str>)> = Vec::new();
     for part in pruned {
         let refused = part.refused.as_deref();
-        match sums.iter_mut().find(|(operation, ..)| *operation == part.operation_id) {
+        match sums
+            .iter_mut()
+            .find(|(operation, ..)| *operation == part.operation_id)
+        {
             Some((_, images, kept, why)) => {
                 (*images, *kept) = (*images + part.images, *kept + part.kept);
                 *why = why.or(refused);
@@ -211,14 +262,21 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             (None, 0) => String::new(),
             (None, kept) => format!("; kept {kept} for waiting or dead-lettered messages"),
         };
-        let result = if images > 0 { ItemResult::Done } else { ItemResult::Skipped };
+        let result = if images > 0 {
+            ItemResult::Done
+        } else {
+            ItemResult::Skipped
+        };
         Outcome {
             code: refused.map(str::to_owned).filter(|_| images == 0),
             after: json!({"images": images, "kept": kept}),
             ..Outcome::new(
                 operation,
                 result,
-                format!("deleted the saved rows of {}{stays}", counted(images, "item", "items")),
+                format!(
+                    "deleted the saved rows of {}{stays}",
+                    counted(images, "item", "items")
+                ),
             )
         }
     };

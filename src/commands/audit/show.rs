@@ -62,9 +62,15 @@ impl Show {
             for recorded in found {
                 let operation_id = recorded.operation.operation_id;
                 // Two ids may have been changed by one operation.
-                if !shown.iter().any(|known| known.operation.operation_id == operation_id) {
+                if !shown
+                    .iter()
+                    .any(|known| known.operation.operation_id == operation_id)
+                {
                     more.extend(
-                        recorded.approval.as_ref().map(|approval| format!("{operation_id}: {approval}")),
+                        recorded
+                            .approval
+                            .as_ref()
+                            .map(|approval| format!("{operation_id}: {approval}")),
                     );
                     shown.push(recorded);
                 }
@@ -72,14 +78,24 @@ impl Show {
         }
         if self.message_ids {
             print_message_ids(context, &shown)?;
-            return Ok(warn_of_unknown(context, ExitStatus::Ok, !shown.is_empty(), &unknown));
+            return Ok(warn_of_unknown(
+                context,
+                ExitStatus::Ok,
+                !shown.is_empty(),
+                &unknown,
+            ));
         }
         let payload = Payload::for_record(&context.settings, self.raw);
         if self.raw {
-            Self::exposed_messages(&shown).record(context, &self.look.why(&context.settings)).await;
+            Self::exposed_messages(&shown)
+                .record(context, &self.look.why(&context.settings))
+                .await;
         }
-        let changes: Vec<_> =
-            shown.iter().map(|it| &it.operation).filter(|it| it.action != Action::Look.name()).collect();
+        let changes: Vec<_> = shown
+            .iter()
+            .map(|it| &it.operation)
+            .filter(|it| it.action != Action::Look.name())
+            .collect();
         let undoable = match changes.as_slice() {
             [operation] if can_be_undone(operation) => Some(operation.operation_id),
             _ => None,
@@ -126,23 +142,38 @@ impl Show {
     }
 
     async fn find(&self, context: &mut Context<'_>, id: Uuid) -> Result<Vec<RecordedOperation>> {
-        let filter = OperationFilter { target: Some(id), ..OperationFilter::default() };
-        let items = if self.message_ids { i64::MAX } else { self.items.into() };
+        let filter = OperationFilter {
+            target: Some(id),
+            ..OperationFilter::default()
+        };
+        let items = if self.message_ids {
+            i64::MAX
+        } else {
+            self.items.into()
+        };
         let (limit, raw) = (self.limit, self.raw);
         context
             .store
             .read_bare(async |tx| {
                 let mut found = Vec::new();
-                for operation in audit::list(tx, &filter, TimeOrder::Newest, None, limit.into()).await? {
-                    let items = audit::items(tx, operation.operation_id, items, raw, &self.results).await?;
+                for operation in
+                    audit::list(tx, &filter, TimeOrder::Newest, None, limit.into()).await?
+                {
+                    let items =
+                        audit::items(tx, operation.operation_id, items, raw, &self.results).await?;
                     let pruned = retention::pruned(tx, operation.operation_id).await?;
                     let approval = match tx.capabilities().approvals {
                         true => bulk::operation(tx, operation.operation_id).await?,
                         false => None,
                     };
-                    let approval =
-                        approval.and_then(|operation| approver::approval_status(&operation, tx.now()));
-                    found.push(RecordedOperation { operation, items, pruned, approval });
+                    let approval = approval
+                        .and_then(|operation| approver::approval_status(&operation, tx.now()));
+                    found.push(RecordedOperation {
+                        operation,
+                        items,
+                        pruned,
+                        approval,
+                    });
                 }
                 Ok(found)
             })
@@ -152,9 +183,15 @@ impl Show {
     /// The messages whose saved rows are shown, so that the view can be audited.
     fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
         let mut seen = ViewedMessages::default();
-        for RecordedOperation { operation, items, .. } in shown {
+        for RecordedOperation {
+            operation, items, ..
+        } in shown
+        {
             for item in items.iter().filter(|item| item.before.is_some()) {
-                seen.add(&operation.service, item.message_id.into_iter().chain(item.dead_letter_id));
+                seen.add(
+                    &operation.service,
+                    item.message_id.into_iter().chain(item.dead_letter_id),
+                );
             }
         }
         seen
@@ -162,8 +199,19 @@ impl Show {
 
     /// Counts the items that match `--result`.
     fn matching(&self, operation: &Operation) -> i64 {
-        let Operation { done, skipped, failed, pending, .. } = operation;
-        let counts = [("done", done), ("skipped", skipped), ("failed", failed), ("pending", pending)];
+        let Operation {
+            done,
+            skipped,
+            failed,
+            pending,
+            ..
+        } = operation;
+        let counts = [
+            ("done", done),
+            ("skipped", skipped),
+            ("failed", failed),
+            ("pending", pending),
+        ];
         counts
             .iter()
             .filter(|(name, _)| self.results.iter().any(|result| result == name))
@@ -195,7 +243,9 @@ struct ItemRow {
 
 impl ItemRow {
     fn new(mut item: Item, payload: &Payload) -> Self {
-        let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| payload.shown(column));
+        let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| {
+            payload.shown(column)
+        });
         for image in [&mut item.before, &mut item.after].into_iter().flatten() {
             *image = payload.shown(image);
         }
@@ -204,16 +254,23 @@ impl ItemRow {
 }
 
 fn can_be_undone(operation: &Operation) -> bool {
-    let action = Action::ALL.iter().find(|action| action.name() == operation.action);
+    let action = Action::ALL
+        .iter()
+        .find(|action| action.name() == operation.action);
     action.is_some_and(|action| action.can_be_undone())
         && operation.settled_at.is_some()
         && operation.done > operation.undone.unwrap_or_default()
 }
 
 fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> Result<()> {
-    let changed = shown.iter().flat_map(|recorded| &recorded.items).filter(|item| item.result == "done");
+    let changed = shown
+        .iter()
+        .flat_map(|recorded| &recorded.items)
+        .filter(|item| item.result == "done");
     let ids: BTreeSet<Uuid> = changed.filter_map(|item| item.message_id).collect();
-    context.console.print(&ids.iter().map(|id| format!("{id}\n")).collect::<String>())
+    context
+        .console
+        .print(&ids.iter().map(|id| format!("{id}\n")).collect::<String>())
 }
 
 fn warn_of_unknown(
@@ -223,16 +280,25 @@ fn warn_of_unknown(
     unknown: &[String],
 ) -> ExitStatus {
     for id in unknown {
-        context.console.warn(&format!("no changes found for {id} in the audit log"));
+        context
+            .console
+            .warn(&format!("no changes found for {id} in the audit log"));
     }
     if !any_known && !unknown.is_empty() {
-        context.console.note(&format!("run {} to list recorded changes", command!("audit list")));
+        context.console.note(&format!(
+            "run {} to list recorded changes",
+            command!("audit list")
+        ));
     }
     status_of_shown(status, any_known, !unknown.is_empty())
 }
 
 fn json(value: &Value) -> Cell {
-    if value.as_object().is_some_and(Map::is_empty) { Cell::None } else { Cell::Json(value.clone()) }
+    if value.as_object().is_some_and(Map::is_empty) {
+        Cell::None
+    } else {
+        Cell::Json(value.clone())
+    }
 }
 
 /// Joins the arguments, quoted for a shell.
@@ -249,10 +315,16 @@ fn command_line(argv: &[String]) -> String {
 }
 
 const ITEM: &[Field<ItemRow>] = &[
-    Column::new("id", "the ID as entered").whole().shows(|row| row.item.named.clone().into()),
-    Column::new("result", "done, skipped, failed or pending").shows(|row| row.item.result.clone().into()),
-    Column::new("code", "machine-readable reason why the item was not changed")
-        .shows(|row| row.item.code.clone().into()),
+    Column::new("id", "the ID as entered")
+        .whole()
+        .shows(|row| row.item.named.clone().into()),
+    Column::new("result", "done, skipped, failed or pending")
+        .shows(|row| row.item.result.clone().into()),
+    Column::new(
+        "code",
+        "machine-readable reason why the item was not changed",
+    )
+    .shows(|row| row.item.code.clone().into()),
     Column::new("message", "what was done, or why nothing was done")
         .whole()
         .shows(|row| row.item.message.clone().into()),
@@ -261,20 +333,39 @@ const ITEM: &[Field<ItemRow>] = &[
         .shows(|row| row.changes.clone().into()),
     Column::new("table", "outbox, inbox, perspective or broker")
         .shows(|row| row.item.source_table.clone().into()),
-    Column::new("message_id", "message ID (event_work_id for a perspective event)")
+    Column::new(
+        "message_id",
+        "message ID (event_work_id for a perspective event)",
+    )
+    .wide()
+    .shows(|row| row.item.message_id.into()),
+    Column::new("dead_letter_id", "dead letter ID")
         .wide()
-        .shows(|row| row.item.message_id.into()),
-    Column::new("dead_letter_id", "dead letter ID").wide().shows(|row| row.item.dead_letter_id.into()),
-    Column::new("stream_id", "stream ID").wide().shows(|row| row.item.stream_id.into()),
+        .shows(|row| row.item.dead_letter_id.into()),
+    Column::new("stream_id", "stream ID")
+        .wide()
+        .shows(|row| row.item.stream_id.into()),
     Column::new(
         "before",
         "the row before the change; bodies are omitted and secrets redacted unless --raw is used",
     )
     .wide()
-    .shows(|row| row.item.before.clone().filter(|image| !image.is_null()).into()),
+    .shows(|row| {
+        row.item
+            .before
+            .clone()
+            .filter(|image| !image.is_null())
+            .into()
+    }),
     Column::new("after", "the state of the row after the change")
         .wide()
-        .shows(|row| row.item.after.clone().filter(|image| !image.is_null()).into()),
+        .shows(|row| {
+            row.item
+                .after
+                .clone()
+                .filter(|image| !image.is_null())
+                .into()
+        }),
 ];
 
 pub static KIND: Kind<OperationRow> = Kind {

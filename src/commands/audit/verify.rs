@@ -45,9 +45,16 @@ impl Verify {
         context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
         match verification.broken {
             None => Ok(ExitStatus::Ok),
-            Some(Alteration { sequence, operation_id, problem, .. }) => {
+            Some(Alteration {
+                sequence,
+                operation_id,
+                problem,
+                ..
+            }) => {
                 let place = match (sequence, operation_id) {
-                    (Some(sequence), Some(operation)) => format!("record {sequence} (operation {operation})"),
+                    (Some(sequence), Some(operation)) => {
+                        format!("record {sequence} (operation {operation})")
+                    }
                     (Some(sequence), None) => format!("record {sequence}"),
                     (None, Some(operation)) => format!("operation {operation}"),
                     (None, None) => "the end".to_owned(),
@@ -81,10 +88,13 @@ async fn verify(
     let mut broken = None;
     while broken.is_none() {
         // Records added after the head was read are left to the next verification.
-        let read =
-            store.read_bare(async |tx| audit::records(tx, chain.sequence(), None, CHUNK).await).await?;
-        let records: Vec<Record> =
-            read.into_iter().filter(|record| record.sequence <= head.sequence).collect();
+        let read = store
+            .read_bare(async |tx| audit::records(tx, chain.sequence(), None, CHUNK).await)
+            .await?;
+        let records: Vec<Record> = read
+            .into_iter()
+            .filter(|record| record.sequence <= head.sequence)
+            .collect();
         if records.is_empty() {
             break;
         }
@@ -97,8 +107,9 @@ async fn verify(
     progress.say("step 2 of 2");
     for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
         let last = chain.sequence().min(first + CHUNK - 1);
-        if let Some(found) =
-            store.read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await).await?
+        if let Some(found) = store
+            .read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await)
+            .await?
         {
             return Ok(Some(broken_content(found)));
         }
@@ -116,7 +127,9 @@ async fn verify(
     if let Err((sequence, found)) = end {
         return Ok(Some(broken_link(sequence, found, None)));
     }
-    let unrecorded = store.read_bare(async |tx| audit::unrecorded(tx).await).await?;
+    let unrecorded = store
+        .read_bare(async |tx| audit::unrecorded(tx).await)
+        .await?;
     Ok(unrecorded.map(|operation| Alteration {
         sequence: None,
         operation_id: Some(operation),
@@ -126,7 +139,11 @@ async fn verify(
 }
 
 /// Extends the chain with `records`, counting the valid ones. Returns the first broken link.
-fn follow(chain: &mut Chain, records: &[Record], verified: &mut VerifiedRecords) -> Option<Alteration> {
+fn follow(
+    chain: &mut Chain,
+    records: &[Record],
+    verified: &mut VerifiedRecords,
+) -> Option<Alteration> {
     for record in records {
         if let Err((sequence, found)) = chain.follow(&record.link()) {
             let operation = (record.sequence == sequence).then_some(record.operation_id);

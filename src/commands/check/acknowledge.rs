@@ -27,7 +27,12 @@ pub(super) struct Flags {
     #[arg(long, value_name = "TIME", requires = "ack")]
     until: Option<String>,
     /// Reason to record in the audit log [env: WHIZBANG_REASON]
-    #[arg(long = "reason", id = "ack_reason", value_name = "TEXT", requires = "ack")]
+    #[arg(
+        long = "reason",
+        id = "ack_reason",
+        value_name = "TEXT",
+        requires = "ack"
+    )]
     reason: Option<String>,
     /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
     #[arg(long, value_name = "TEXT", requires = "ack")]
@@ -59,7 +64,11 @@ impl Flags {
         };
         let step = OneStep::new(context, Action::Acknowledge, &flags)?.prompt(Prompt::OnTerminal);
         context.store.scope().single()?;
-        let until = Moment::new("--until", self.until.clone(), "use a time in the future, such as +4h")?;
+        let until = Moment::new(
+            "--until",
+            self.until.clone(),
+            "use a time in the future, such as +4h",
+        )?;
         Ok(Some(AckRequest { until, step }))
     }
 }
@@ -72,10 +81,15 @@ pub(super) struct AckRequest {
 impl AckRequest {
     pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
-        let until = self.until.fix(now)?.ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
+        let until = self
+            .until
+            .fix(now)?
+            .ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
         let name = finding.name;
         if finding.state == State::Ok {
-            return Err(Error::conflict(format!("{name} is OK, so there is nothing to acknowledge")));
+            return Err(Error::conflict(format!(
+                "{name} is OK, so there is nothing to acknowledge"
+            )));
         }
         let parameters = json!({
             "check": name,
@@ -86,12 +100,21 @@ impl AckRequest {
         });
         let (state, message) = (finding.state.name(), &finding.message);
         let message = format!("{state}, silenced until {until} unless it gets worse: {message}");
-        let item = Outcome { after: parameters.clone(), ..Outcome::new(name, ItemResult::Pending, message) };
-        let step = self.step.items(vec![item]).selection(json!({"check": name})).parameters(parameters);
+        let item = Outcome {
+            after: parameters.clone(),
+            ..Outcome::new(name, ItemResult::Pending, message)
+        };
+        let step = self
+            .step
+            .items(vec![item])
+            .selection(json!({"check": name}))
+            .parameters(parameters);
         let conclusion = step.write(context, async |_| Ok(())).await?;
         if conclusion.made.is_some() {
             let sooner = command!("check --ack {name} --until +1s");
-            context.console.note(&format!("to end the silence early: {sooner}"));
+            context
+                .console
+                .note(&format!("to end the silence early: {sooner}"));
         }
         Ok(conclusion)
     }

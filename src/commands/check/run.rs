@@ -60,7 +60,8 @@ pub(super) fn names() -> PossibleValuesParser {
 impl Check {
     /// The timeout for the whole command, including closing the connection.
     pub fn limit(&self) -> Option<Duration> {
-        self.seconds.map(|seconds| Duration::from_secs(seconds.into()))
+        self.seconds
+            .map(|seconds| Duration::from_secs(seconds.into()))
     }
 
     /// The state to report if the server cannot be reached in time.
@@ -74,14 +75,18 @@ impl Check {
 
     /// Tells this command from other `check` jobs that may post to the same webhook.
     pub fn job(&self) -> String {
-        [&self.names, &self.warning, &self.critical].map(|words| words.join(",")).join(" ")
+        [&self.names, &self.warning, &self.critical]
+            .map(|words| words.join(","))
+            .join(" ")
     }
 
     /// Runs the checks or acknowledges one. The caller reports any error as UNKNOWN.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let acknowledged = self.acknowledge.name();
         if acknowledged.is_some() && !self.names.is_empty() {
-            return Err(Error::usage("--ack can't be combined with other check names"));
+            return Err(Error::usage(
+                "--ack can't be combined with other check names",
+            ));
         }
         let names = acknowledged.map_or_else(|| self.names.clone(), |name| vec![name.to_owned()]);
         let probes = chosen(&names);
@@ -93,10 +98,19 @@ impl Check {
             let finding = finding.ok_or_else(|| Error::bug("the check returned no result"))?;
             return ack_request.run(context, &finding).await;
         }
-        let findings = self.conclusive_findings(context, &probes, &overrides).await?;
-        let mut services: Vec<&str> = findings.iter().map(|finding| finding.service.as_str()).collect();
+        let findings = self
+            .conclusive_findings(context, &probes, &overrides)
+            .await?;
+        let mut services: Vec<&str> = findings
+            .iter()
+            .map(|finding| finding.service.as_str())
+            .collect();
         services.dedup();
-        let subject = format!("{} on {}", services.join(", "), context.settings.target.database.value);
+        let subject = format!(
+            "{} on {}",
+            services.join(", "),
+            context.settings.target.database.value
+        );
         let alert = report::alert(subject, context.store.scope().several(), &findings);
         Ok(Conclusion::from(report::report(context, findings)?).with_alert(alert))
     }
@@ -116,12 +130,17 @@ impl Check {
         });
         let mut findings = Vec::new();
         for Answer { profile, value } in answers {
-            findings.extend(
-                value.into_iter().map(|finding| Finding { profile: Some(profile.clone()), ..finding }),
-            );
+            findings.extend(value.into_iter().map(|finding| Finding {
+                profile: Some(profile.clone()),
+                ..finding
+            }));
         }
         for (profile, error) in fleet.failures() {
-            findings.push(Finding::of_failure(profile, error, report::state_of(error, self.unreachable())));
+            findings.push(Finding::of_failure(
+                profile,
+                error,
+                report::state_of(error, self.unreachable()),
+            ));
         }
         fleet.pass_on_remarks();
         let alert = report::alert(
@@ -162,6 +181,9 @@ impl Check {
         };
         let rounds = round::run_checks(&mut context.store, &options, probes, overrides).await?;
         context.adopt_server_clock();
-        Ok(rounds.into_iter().flat_map(|round| round.findings).collect())
+        Ok(rounds
+            .into_iter()
+            .flat_map(|round| round.findings)
+            .collect())
     }
 }

@@ -14,16 +14,37 @@ const DESCRIPTION_WIDTH: usize = 80;
 
 /// Returns the completions for the command line in `argv`, formatted for `shell`.
 pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) -> String {
-    let words: Vec<String> = argv.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
-    let Some((cursor, words)) = words.split_first() else { return String::new() };
+    let words: Vec<String> = argv
+        .iter()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
+    let Some((cursor, words)) = words.split_first() else {
+        return String::new();
+    };
     // These shells pass words with their quotes.
     let as_typed = ["bash", "powershell"].contains(&shell);
-    let words: Vec<String> =
-        words.iter().map(|word| if as_typed { unquoted(word) } else { word.clone() }).collect();
-    let cursor = cursor.parse().unwrap_or(words.len()).clamp(1, words.len() + 1);
+    let words: Vec<String> = words
+        .iter()
+        .map(|word| {
+            if as_typed {
+                unquoted(word)
+            } else {
+                word.clone()
+            }
+        })
+        .collect();
+    let cursor = cursor
+        .parse()
+        .unwrap_or(words.len())
+        .clamp(1, words.len() + 1);
     // Some shells leave out a last word that is empty.
-    let mut before: Vec<OsString> =
-        words.iter().map(OsString::from).chain(std::iter::repeat(OsString::new())).take(cursor).collect();
+    let mut before: Vec<OsString> = words
+        .iter()
+        .map(OsString::from)
+        .chain(std::iter::repeat(OsString::new()))
+        .take(cursor)
+        .collect();
     leave_out_connection(&mut before);
     let begun = before.last().is_some_and(|word| !word.is_empty());
     let last = before.len().saturating_sub(1);
@@ -41,15 +62,26 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
 fn line(shell: &str, candidate: &CompletionCandidate) -> String {
     let value = candidate.get_value().to_string_lossy();
     let value = escape_terminal(&value);
-    let about = candidate.get_help().map(ToString::to_string).unwrap_or_default();
+    let about = candidate
+        .get_help()
+        .map(ToString::to_string)
+        .unwrap_or_default();
     let about = escape_terminal(first_line(&about)).into_owned();
     let about = truncate_width(&about, DESCRIPTION_WIDTH);
     let (value, between, about) = match shell {
         // In zsh a colon separates the value from its description.
-        "zsh" => (value.replace('\\', r"\\").replace(':', r"\:"), ':', about.replace('\\', r"\\")),
+        "zsh" => (
+            value.replace('\\', r"\\").replace(':', r"\:"),
+            ':',
+            about.replace('\\', r"\\"),
+        ),
         _ => (value.into_owned(), '\t', about.into_owned()),
     };
-    if about.is_empty() { format!("{value}\n") } else { format!("{value}{between}{about}\n") }
+    if about.is_empty() {
+        format!("{value}\n")
+    } else {
+        format!("{value}{between}{about}\n")
+    }
 }
 
 /// Removes shell quoting from a word.
@@ -76,7 +108,10 @@ const CONNECTION: [&str; 3] = ["--database-url", "--profile", "--schema"];
 fn leave_out_connection(words: &mut Vec<OsString>) {
     let mut at = 0;
     while at + 2 < words.len() {
-        match words[at].to_str().is_some_and(|word| CONNECTION.contains(&word)) {
+        match words[at]
+            .to_str()
+            .is_some_and(|word| CONNECTION.contains(&word))
+        {
             true => drop(words.drain(at..at + 2)),
             false => at += 1,
         }
@@ -92,11 +127,16 @@ fn connection(words: &[String]) -> SettingsFlags {
             flags.all_schemas = true;
             continue;
         }
-        let (flag, value) = word.split_once('=').map_or((word, None), |(flag, value)| (flag, Some(value)));
+        let (flag, value) = word
+            .split_once('=')
+            .map_or((word, None), |(flag, value)| (flag, Some(value)));
         if !CONNECTION.contains(&flag) {
             continue;
         }
-        let Some(value) = value.or_else(|| words.next()).filter(|value| !value.is_empty()).map(str::to_owned)
+        let Some(value) = value
+            .or_else(|| words.next())
+            .filter(|value| !value.is_empty())
+            .map(str::to_owned)
         else {
             continue;
         };

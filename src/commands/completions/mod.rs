@@ -39,7 +39,9 @@ pub fn script(shell: Shell, program: &str) -> String {
         Shell::Elvish => include_str!("scripts/elvish"),
         _ => include_str!("scripts/powershell"),
     };
-    script.replace("PROGRAM", program).replace("FUNCTION", &program.replace('-', "_"))
+    script
+        .replace("PROGRAM", program)
+        .replace("FUNCTION", &program.replace('-', "_"))
 }
 
 /// The files in the repository's `completions` folder, each with its shell.

@@ -53,7 +53,9 @@ enum ValueKind {
 impl ValueKind {
     /// Classifies an argument of `command`, which is a path such as `dlq show`.
     fn of(command: &str, argument: &clap::Arg) -> Option<Self> {
-        let is_id = argument.get_value_names().is_some_and(|names| names.iter().any(|name| name == "ID"));
+        let is_id = argument
+            .get_value_names()
+            .is_some_and(|names| names.iter().any(|name| name == "ID"));
         Some(match (command, argument.get_long()) {
             (_, Some("profile")) => Self::Profiles,
             (_, Some("fleet")) => Self::Fleets,
@@ -67,7 +69,9 @@ impl ValueKind {
             ("operation show" | "operation undo" | "audit show" | "undo", _) => Self::Operations,
             ("dlq restore", _) => return None,
             ("replay" | "classify", _) => Self::DeadLetters,
-            ("park" | "unpark" | "promote" | "retry" | "release-lease" | "message show", _) => Self::Messages,
+            ("park" | "unpark" | "promote" | "retry" | "release-lease" | "message show", _) => {
+                Self::Messages
+            }
             _ => match command.split(' ').next() {
                 Some("operation") => Self::OpenOperations,
                 Some("dlq") => Self::DeadLetters,
@@ -87,7 +91,9 @@ fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> cla
     let known = command.mut_args(|argument| match ValueKind::of(path, &argument) {
         Some(values) => {
             let completer = Arc::clone(completer);
-            argument.add(ArgValueCandidates::new(move || completer.candidates(values)))
+            argument.add(ArgValueCandidates::new(move || {
+                completer.candidates(values)
+            }))
         }
         None => argument,
     });
@@ -107,22 +113,40 @@ pub(super) struct Completer {
 impl Completer {
     /// Starts the clock. The flags and the environment select the database.
     pub fn new(flags: SettingsFlags, env: Env) -> Self {
-        let timeout = env.var("WHIZBANG_COMPLETE_TIMEOUT").and_then(|text| parse_duration(text).ok());
-        Self { flags, env, until: Clock::now() + timeout.unwrap_or(DEFAULT_TIMEOUT) }
+        let timeout = env
+            .var("WHIZBANG_COMPLETE_TIMEOUT")
+            .and_then(|text| parse_duration(text).ok());
+        Self {
+            flags,
+            env,
+            until: Clock::now() + timeout.unwrap_or(DEFAULT_TIMEOUT),
+        }
     }
 
     fn candidates(&self, values: ValueKind) -> Vec<CompletionCandidate> {
         let settings = || resolve(&self.flags, &self.env).ok();
         let found = match values {
-            ValueKind::Profiles => {
-                Some(usable_profiles(&self.env).into_iter().map(|name| offer(name, "")).collect())
-            }
-            ValueKind::Fleets => {
-                Some(fleet_names(&self.env).into_iter().map(|name| offer(name, "")).collect())
-            }
+            ValueKind::Profiles => Some(
+                usable_profiles(&self.env)
+                    .into_iter()
+                    .map(|name| offer(name, ""))
+                    .collect(),
+            ),
+            ValueKind::Fleets => Some(
+                fleet_names(&self.env)
+                    .into_iter()
+                    .map(|name| offer(name, ""))
+                    .collect(),
+            ),
             ValueKind::Invariants => settings().map(|settings| invariants(&settings)),
             ValueKind::Sagas => settings().map(|settings| {
-                settings.sagas.shown().value.iter().map(|saga| offer(&saga.name, "")).collect()
+                settings
+                    .sagas
+                    .shown()
+                    .value
+                    .iter()
+                    .map(|saga| offer(&saga.name, ""))
+                    .collect()
             }),
             ValueKind::Reasons => Some(reasons(self.query(values).unwrap_or_default())),
             _ => self.query(values),
@@ -134,9 +158,20 @@ impl Completer {
     fn query(&self, values: ValueKind) -> Option<Vec<CompletionCandidate>> {
         let settings = resolve(&self.flags, &self.env).ok()?;
         let left = self.until.saturating_duration_since(Clock::now());
-        let limits = Limits { connect: left, statement: left, lock: left };
-        let scope = if values == ValueKind::Services { Scope::All } else { settings.schemas.value.clone() };
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
+        let limits = Limits {
+            connect: left,
+            statement: left,
+            lock: left,
+        };
+        let scope = if values == ValueKind::Services {
+            Scope::All
+        } else {
+            settings.schemas.value.clone()
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .ok()?;
         let mut store = Store::new(settings.target, limits, scope);
         let found = runtime.block_on(async {
             let query = async {
@@ -156,23 +191,41 @@ async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCa
     match values {
         ValueKind::Services => Ok(vec![offer(&tx.capabilities().service, "")]),
         ValueKind::Reasons => {
-            let totals = dead_letter_totals::count(tx, None, false).await?.unrecovered_by_reason();
-            let about =
-                |count| if count == 1 { "1 dead letter".to_owned() } else { format!("{count} dead letters") };
-            Ok(totals.into_iter().map(|(reason, count)| offer(reason.to_string(), &about(count))).collect())
+            let totals = dead_letter_totals::count(tx, None, false)
+                .await?
+                .unrecovered_by_reason();
+            let about = |count| {
+                if count == 1 {
+                    "1 dead letter".to_owned()
+                } else {
+                    format!("{count} dead letters")
+                }
+            };
+            Ok(totals
+                .into_iter()
+                .map(|(reason, count)| offer(reason.to_string(), &about(count)))
+                .collect())
         }
         ValueKind::DeadLetters => dead_letters(tx).await,
         ValueKind::Streams | ValueKind::Messages => stuck(tx, values == ValueKind::Streams).await,
         ValueKind::OpenOperations | ValueKind::Operations => {
             operations(tx, values == ValueKind::Operations).await
         }
-        ValueKind::Profiles | ValueKind::Fleets | ValueKind::Invariants | ValueKind::Sagas => Ok(Vec::new()),
+        ValueKind::Profiles | ValueKind::Fleets | ValueKind::Invariants | ValueKind::Sagas => {
+            Ok(Vec::new())
+        }
     }
 }
 
 async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
-    let newest =
-        dead_letters::list(tx, &DeadLetterFilter::default(), TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+    let newest = dead_letters::list(
+        tx,
+        &DeadLetterFilter::default(),
+        TimeOrder::Newest,
+        None,
+        MAX_CANDIDATES,
+    )
+    .await?;
     let now = tx.now();
     let offer = |letter: Decoded<DeadLetter>| {
         let letter = letter.read()?;
@@ -181,38 +234,78 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
         let about = format!("{died}, {}: {error}", short_type(&letter.message_type));
         Some(offer(letter.dead_letter_id.to_string(), &about))
     };
-    Ok(newest.into_iter().filter_map(|(_, letter)| offer(letter)).collect())
+    Ok(newest
+        .into_iter()
+        .filter_map(|(_, letter)| offer(letter))
+        .collect())
 }
 
 /// Offers stuck streams or their head messages, each described by its error or cause.
 async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandidate>> {
     let around = streams::circumstances(tx).await?;
-    let filter = BlockedFilter { stalled: true, hidden_in: Some(Vec::new()), ..BlockedFilter::default() };
+    let filter = BlockedFilter {
+        stalled: true,
+        hidden_in: Some(Vec::new()),
+        ..BlockedFilter::default()
+    };
     let found = streams::blocked(tx, &filter, None, &around, MAX_CANDIDATES).await?;
     let offer = |lane: streams::Blocked| {
         let stream = lane.stream_id();
         let head = lane.head.read()?;
-        let error = head.row.error.as_deref().map(error).filter(|error| !error.is_empty());
+        let error = head
+            .row
+            .error
+            .as_deref()
+            .map(error)
+            .filter(|error| !error.is_empty());
         let about = error.map_or_else(|| cause(&head, &around).name().to_owned(), str::to_owned);
-        let id = if streams { stream? } else { head.row.message_id };
+        let id = if streams {
+            stream?
+        } else {
+            head.row.message_id
+        };
         Some(offer(id.to_string(), &about))
     };
     Ok(found.lanes.into_iter().filter_map(offer).collect())
 }
 
 async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCandidate>> {
-    let open = ["awaiting-approval", "planned", "running"].map(str::to_owned).to_vec();
-    let filter = OperationFilter { states: open, ..OperationFilter::default() };
+    let open = ["awaiting-approval", "planned", "running"]
+        .map(str::to_owned)
+        .to_vec();
+    let filter = OperationFilter {
+        states: open,
+        ..OperationFilter::default()
+    };
     let mut found = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
     if ended {
-        let newest =
-            audit::list(tx, &OperationFilter::default(), TimeOrder::Newest, None, MAX_CANDIDATES).await?;
-        let known: Vec<_> = found.iter().map(|operation| operation.operation_id).collect();
-        found.extend(newest.into_iter().filter(|operation| !known.contains(&operation.operation_id)));
+        let newest = audit::list(
+            tx,
+            &OperationFilter::default(),
+            TimeOrder::Newest,
+            None,
+            MAX_CANDIDATES,
+        )
+        .await?;
+        let known: Vec<_> = found
+            .iter()
+            .map(|operation| operation.operation_id)
+            .collect();
+        found.extend(
+            newest
+                .into_iter()
+                .filter(|operation| !known.contains(&operation.operation_id)),
+        );
     }
     let now = tx.now();
     let offer = |one: Operation| {
-        let about = format!("{}, {}, {}: {}", one.action, one.state, one.started_at.ago(now), one.reason);
+        let about = format!(
+            "{}, {}, {}: {}",
+            one.action,
+            one.state,
+            one.started_at.ago(now),
+            one.reason
+        );
         offer(one.operation_id.to_string(), &about)
     };
     Ok(found.into_iter().map(offer).collect())
@@ -233,8 +326,19 @@ fn reasons(mut found: Vec<CompletionCandidate>) -> Vec<CompletionCandidate> {
 }
 
 fn invariants(settings: &Settings) -> Vec<CompletionCandidate> {
-    let configured = settings.invariants.shown().value.iter().map(|invariant| offer(&invariant.name, ""));
-    configured.chain(BuiltIn::ALL.into_iter().map(|built_in| offer(built_in.name(), "built in"))).collect()
+    let configured = settings
+        .invariants
+        .shown()
+        .value
+        .iter()
+        .map(|invariant| offer(&invariant.name, ""));
+    configured
+        .chain(
+            BuiltIn::ALL
+                .into_iter()
+                .map(|built_in| offer(built_in.name(), "built in")),
+        )
+        .collect()
 }
 
 fn offer(value: impl Into<String>, about: &str) -> CompletionCandidate {

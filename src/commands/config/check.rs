@@ -16,13 +16,22 @@ impl Check {
     /// Prints the findings, and exits with 78 if any of them would make commands fail.
     pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
         let findings = settings::check(&globals.connection, env);
-        let count = |severity| findings.iter().filter(|finding| finding.severity == severity).count();
+        let count = |severity| {
+            findings
+                .iter()
+                .filter(|finding| finding.severity == severity)
+                .count()
+        };
         let (warnings, problems) = (count(Severity::Warning), count(Severity::Error));
         let mut summary = Summary::new();
         summary.insert("warnings".to_owned(), json!(warnings));
         summary.insert("problems".to_owned(), json!(problems));
         console.emit(&KIND, &findings, None, &summary)?;
-        Ok(if problems > 0 { ExitStatus::Config } else { ExitStatus::Ok })
+        Ok(if problems > 0 {
+            ExitStatus::Config
+        } else {
+            ExitStatus::Ok
+        })
     }
 }
 
@@ -41,7 +50,8 @@ pub static KIND: Kind<Finding> = Kind {
     columns: &[
         Column::new("status", "ok, warning or problem (commands fail)")
             .shows(|finding| status(finding).into()),
-        Column::new("finding", "description of the finding").shows(|finding| finding.message.clone().into()),
+        Column::new("finding", "description of the finding")
+            .shows(|finding| finding.message.clone().into()),
         Column::new("remedies", "suggested fixes").shows(|finding| finding.remedies.clone().into()),
     ],
     id: "status",

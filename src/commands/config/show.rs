@@ -21,16 +21,28 @@ impl Show {
         let settings = resolve(&globals.connection, env)?;
         console.warn_of_configuration(settings.left_out.as_deref());
         let layout = console.layout_mut();
-        let room = layout.width.filter(|_| layout.is_for_people() && !self.origin);
+        let room = layout
+            .width
+            .filter(|_| layout.is_for_people() && !self.origin);
         // Never truncate values, because people copy them.
         (layout.wide, layout.width) = (true, None);
-        if !self.origin && !globals.output.wide && layout.columns.is_none() && layout.is_for_people() {
+        if !self.origin
+            && !globals.output.wide
+            && layout.columns.is_none()
+            && layout.is_for_people()
+        {
             layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
         }
         let settings = settings.describe();
-        let names = settings.iter().map(|row| row.key.len()).max().unwrap_or_default() + GAP;
-        let rows =
-            settings.into_iter().flat_map(|row| lines(row, room.map(|room| room.saturating_sub(names))));
+        let names = settings
+            .iter()
+            .map(|row| row.key.len())
+            .max()
+            .unwrap_or_default()
+            + GAP;
+        let rows = settings
+            .into_iter()
+            .flat_map(|row| lines(row, room.map(|room| room.saturating_sub(names))));
         console.emit(&KIND, &rows.collect::<Vec<_>>(), None, &Summary::new())?;
         Ok(ExitStatus::Ok)
     }
@@ -41,12 +53,21 @@ const GAP: usize = 2;
 
 /// Wraps a comma-separated list over several rows. Other values stay on one line so that they can be copied.
 fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
-    let (Some(room), Some(list)) = (room, row.value.as_ref().filter(|value| value.contains(", "))) else {
+    let (Some(room), Some(list)) = (
+        room,
+        row.value.as_ref().filter(|value| value.contains(", ")),
+    ) else {
         return vec![row];
     };
     let keys = [row.key].into_iter().chain(std::iter::repeat(""));
     let lines = keys.zip(wrap(list, room));
-    lines.map(|(key, line)| SettingRow { key, value: Some(line), origin: row.origin.clone() }).collect()
+    lines
+        .map(|(key, line)| SettingRow {
+            key,
+            value: Some(line),
+            origin: row.origin.clone(),
+        })
+        .collect()
 }
 
 pub static KIND: Kind<SettingRow> = Kind {

@@ -51,8 +51,12 @@ enum Command {
 impl Demo {
     pub fn run(&self, console: &mut Console, env: &Env) -> Result<ExitStatus> {
         if self.command.is_none() && console.layout().format != Format::Table {
-            return Err(Error::usage("the tour only supports table output")
-                .hint(format!("run {} to start only the server", command!("demo start"))));
+            return Err(
+                Error::usage("the tour only supports table output").hint(format!(
+                    "run {} to start only the server",
+                    command!("demo start")
+                )),
+            );
         }
         if matches!(self.command, None | Some(Command::Start { .. })) {
             server::programs(console)?;
@@ -75,6 +79,8 @@ impl Demo {
 }
 
 fn runtime() -> Result<tokio::runtime::Runtime> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build();
     Ok(runtime.context("could not start the runtime")?)
 }

@@ -28,7 +28,11 @@ impl ServerRow {
         format!(
             "{} {}",
             program(),
-            if self.server.is_some() { "--profile demo overview" } else { "demo start" }
+            if self.server.is_some() {
+                "--profile demo overview"
+            } else {
+                "demo start"
+            }
         )
     }
 }
@@ -38,20 +42,35 @@ pub static KIND: Kind<ServerRow> = Kind {
     version: 1,
     doc: "The demo server.",
     columns: &[
-        Column::new("state", "absent, stopped, busy (starting or stopping) or running")
-            .shows(|row| name(row.state).into()),
+        Column::new(
+            "state",
+            "absent, stopped, busy (starting or stopping) or running",
+        )
+        .shows(|row| name(row.state).into()),
         Column::new("folder", "the server's data directory")
             .shows(|row| row.folder.display().to_string().into()),
-        Column::new("log", "path to the server log")
-            .shows(|row| row.server.as_ref().map(|server| server.log().display().to_string()).into()),
-        Column::new("pid", "server process ID")
-            .shows(|row| row.server.as_ref().map(|server| i64::from(server.pid())).into()),
+        Column::new("log", "path to the server log").shows(|row| {
+            row.server
+                .as_ref()
+                .map(|server| server.log().display().to_string())
+                .into()
+        }),
+        Column::new("pid", "server process ID").shows(|row| {
+            row.server
+                .as_ref()
+                .map(|server| i64::from(server.pid()))
+                .into()
+        }),
         Column::new("database", "name of the demo database")
             .shows(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
         Column::new("schema", "service schema")
             .shows(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
-        Column::new("url", "database URL")
-            .shows(|row| row.server.as_ref().map(|server| server.url(incident::DATABASE)).into()),
+        Column::new("url", "database URL").shows(|row| {
+            row.server
+                .as_ref()
+                .map(|server| server.url(incident::DATABASE))
+                .into()
+        }),
         Column::new("use", "command to run next").shows(|row| row.next_command().into()),
     ],
     id: "state",
@@ -107,7 +126,9 @@ fn spec(place: &DemoPaths) -> ServerSpec {
     ServerSpec {
         folder: place.folder.clone(),
         listen: Listen::SocketOnly,
-        settings: settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec(),
+        settings: settings
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .to_vec(),
         // The data can be recreated at any time.
         durable: false,
     }
@@ -130,8 +151,21 @@ pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Re
 
 pub(super) fn report(console: &mut Console, place: &DemoPaths) -> Result<ExitStatus> {
     let state = status(&place.folder);
-    let server = if state == Status::Running { Server::attach(&place.folder)? } else { None };
-    console.emit(&KIND, &[ServerRow { state, folder: place.folder.clone(), server }], None, &Map::new())?;
+    let server = if state == Status::Running {
+        Server::attach(&place.folder)?
+    } else {
+        None
+    };
+    console.emit(
+        &KIND,
+        &[ServerRow {
+            state,
+            folder: place.folder.clone(),
+            server,
+        }],
+        None,
+        &Map::new(),
+    )?;
     Ok(ExitStatus::Ok)
 }
 

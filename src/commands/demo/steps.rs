@@ -10,18 +10,36 @@ pub(super) struct Step {
 
 /// The tour, from the first look at the incident until the replayed messages have been processed and a canary has passed.
 pub(super) const STEPS: &[Step] = &[
-    Step { why: "Start with the overview. It shows what needs attention.", words: |_| ask("overview", []) },
+    Step {
+        why: "Start with the overview. It shows what needs attention.",
+        words: |_| ask("overview", []),
+    },
     Step {
         why: "Find out why this stream is stuck and how to fix it.",
-        words: |ids| ask(&format!("stream blocked {} --table outbox", ids.parked_stream), []),
+        words: |ids| {
+            ask(
+                &format!("stream blocked {} --table outbox", ids.parked_stream),
+                [],
+            )
+        },
     },
     Step {
         why: "Dead-letter the blocking message. Preview it first with a dry run.",
-        words: |ids| ask(&format!("promote {} --dry-run --reason", ids.parked_message), [CANCELLED]),
+        words: |ids| {
+            ask(
+                &format!("promote {} --dry-run --reason", ids.parked_message),
+                [CANCELLED],
+            )
+        },
     },
     Step {
         why: "Now apply it. Every change needs a reason and goes in the audit log.",
-        words: |ids| ask(&format!("promote {} --yes --reason", ids.parked_message), [CANCELLED]),
+        words: |ids| {
+            ask(
+                &format!("promote {} --yes --reason", ids.parked_message),
+                [CANCELLED],
+            )
+        },
     },
     Step {
         why: "Dead letters are messages that failed too often. Group them by error.",
@@ -34,7 +52,8 @@ pub(super) const STEPS: &[Step] = &[
     Step {
         why: "The broker is back. Replay the messages that failed because of it.",
         words: |_| {
-            let replay = "replay --failure-reason transport-exception --newer-than 1h --yes --reason";
+            let replay =
+                "replay --failure-reason transport-exception --newer-than 1h --yes --reason";
             ask(replay, ["the broker is back"])
         },
     },
@@ -48,12 +67,18 @@ pub(super) const STEPS: &[Step] = &[
     },
     Step {
         why: "Check what happened to the replayed messages.",
-        words: |ids| ask(&format!("operation show {} --outcomes", ids.last_operation), []),
+        words: |ids| {
+            ask(
+                &format!("operation show {} --outcomes", ids.last_operation),
+                [],
+            )
+        },
     },
     Step {
         why: "If in doubt, replay a canary first. The worker runs during this step.",
         words: |_| {
-            let replay = "replay --type LoyaltyPointsGranted --verdict retry --canary 2 --yes --reason";
+            let replay =
+                "replay --type LoyaltyPointsGranted --verdict retry --canary 2 --yes --reason";
             ask(replay, ["the other service may be back"])
         },
     },

@@ -29,20 +29,34 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     let mut tour_ids = incident::tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
     // Listen before the loop, or a signal between two steps would be lost.
-    let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
+    let mut interrupt =
+        signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let mut failed = Vec::new();
     for (number, step) in STEPS.iter().enumerate() {
-        if number > 0 && console.interactive() && !wait_for_enter("Press Enter to continue, or q to quit ")? {
+        if number > 0
+            && console.interactive()
+            && !wait_for_enter("Press Enter to continue, or q to quit ")?
+        {
             break;
         }
         let words = (step.words)(&tour_ids);
-        console.print_styled(&heading(number + 1, step.why, &words, console.layout().colour))?;
+        console.print_styled(&heading(
+            number + 1,
+            step.why,
+            &words,
+            console.layout().colour,
+        ))?;
         let mut command = Command::new(&program);
         // A step gets no standard input, so that it cannot wait for an answer.
-        command.arg0(printed::program()).args(&words).stdin(Stdio::null());
+        command
+            .arg0(printed::program())
+            .args(&words)
+            .stdin(Stdio::null());
         for (name, _) in env::vars_os() {
             let shown = name.to_string_lossy();
-            let is_setting = ["WHIZBANG_", "PG"].iter().any(|prefix| shown.starts_with(prefix));
+            let is_setting = ["WHIZBANG_", "PG"]
+                .iter()
+                .any(|prefix| shown.starts_with(prefix));
             if is_setting && !INHERITED_VARIABLES.contains(&shown.as_ref()) {
                 command.env_remove(&name);
             }
@@ -65,13 +79,20 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
     }
     // Someone who runs this through cargo may not have installed it.
-    let program = if env::var_os("CARGO").is_some() { "cargo run --" } else { printed::program() };
+    let program = if env::var_os("CARGO").is_some() {
+        "cargo run --"
+    } else {
+        printed::program()
+    };
     console.print(&closing(program))?;
     if failed.is_empty() {
         return Ok(ExitStatus::Ok);
     }
     let steps: Vec<String> = failed.iter().map(ToString::to_string).collect();
-    Err(Error::new(ExitStatus::Failed, format!("failed tour steps: {}", steps.join(", "))))
+    Err(Error::new(
+        ExitStatus::Failed,
+        format!("failed tour steps: {}", steps.join(", ")),
+    ))
 }
 
 /// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there meanwhile.
@@ -82,8 +103,13 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
         ended.set(true);
         status.is_ok_and(|status| status.success())
     };
-    let Some(server) = server else { return Ok(waiting.await) };
-    let (succeeded, worked) = tokio::join!(waiting, work(server, Until::Over(TIME_LIMIT), || ended.get()));
+    let Some(server) = server else {
+        return Ok(waiting.await);
+    };
+    let (succeeded, worked) = tokio::join!(
+        waiting,
+        work(server, Until::Over(TIME_LIMIT), || ended.get())
+    );
     worked?;
     // The step ends as soon as it has replayed its last messages, so they may still be waiting.
     work(server, Until::Idle(TIME_LIMIT), || false).await?;
@@ -91,8 +117,16 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
 }
 
 fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
-    let bold = if colour { Style::new().bold() } else { Style::new() };
-    let command = if colour { AnsiColor::Green.on_default() } else { Style::new() };
+    let bold = if colour {
+        Style::new().bold()
+    } else {
+        Style::new()
+    };
+    let command = if colour {
+        AnsiColor::Green.on_default()
+    } else {
+        Style::new()
+    };
     let line: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     let gap = if number == 1 { "" } else { "\n" };
     format!(
@@ -115,7 +149,10 @@ fn quoted(word: &str) -> String {
 fn closing(program: &str) -> String {
     let next = [
         ("--profile demo saga stuck", "list stuck checkouts"),
-        ("--profile demo dlq campaigns", "see what the service is retrying"),
+        (
+            "--profile demo dlq campaigns",
+            "see what the service is retrying",
+        ),
         ("demo start --fresh", "reset the incident"),
         ("demo stop", "stop the server"),
     ];
@@ -133,7 +170,10 @@ mod tests {
 
     #[test]
     fn step_headings_fit_a_narrow_terminal() {
-        let longest = STEPS.iter().map(|step| "[10/10] ".len() + step.why.len()).max();
+        let longest = STEPS
+            .iter()
+            .map(|step| "[10/10] ".len() + step.why.len())
+            .max();
         assert!(longest <= Some(80), "{longest:?}");
     }
 

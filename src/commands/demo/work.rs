@@ -22,14 +22,20 @@ pub static KIND: Kind<Tally> = Kind {
     doc: "Results for the messages that the demo worker claimed.",
     columns: &[
         Column::new("processed", "messages processed").shows(|tally| tally.processed.into()),
-        Column::new("replayed", "processed messages that had been replayed from dead letters")
-            .shows(|tally| tally.replayed.into()),
+        Column::new(
+            "replayed",
+            "processed messages that had been replayed from dead letters",
+        )
+        .shows(|tally| tally.replayed.into()),
         Column::new("retried", "processed messages that had failed before")
             .shows(|tally| tally.retried.into()),
         Column::new("failed", "messages that failed again and will be retried")
             .shows(|tally| tally.failed.into()),
-        Column::new("dead_lettered", "messages that were dead-lettered after too many failures")
-            .shows(|tally| tally.dead_lettered.into()),
+        Column::new(
+            "dead_lettered",
+            "messages that were dead-lettered after too many failures",
+        )
+        .shows(|tally| tally.dead_lettered.into()),
     ],
     id: "processed",
     shape: Shape::Record,
@@ -49,12 +55,18 @@ pub(super) async fn work(
         Error::new(ExitStatus::Unavailable, "the demo server is not running")
             .hint(format!("start it with {}", command!("demo start")))
     })?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
+    let mut interrupt =
+        signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let (until, end) = match time {
         Some(time) => (Until::Over(time), format!("for {}", exact(time))),
-        None => (Until::Idle(TIME_LIMIT), "until none are ready to run".to_owned()),
+        None => (
+            Until::Idle(TIME_LIMIT),
+            "until none are ready to run".to_owned(),
+        ),
     };
-    console.note(&format!("Processing messages {end}. Press Ctrl-C to stop early."));
+    console.note(&format!(
+        "Processing messages {end}. Press Ctrl-C to stop early."
+    ));
     let interrupted = Flag::new(false);
     let working = work::work(&server, until, || interrupted.get());
     tokio::pin!(working);
@@ -65,6 +77,9 @@ pub(super) async fn work(
         }
     };
     console.emit(&KIND, &[tally], None, &Map::new())?;
-    console.note(&format!("Run {} to see what is left.", command!("overview --profile demo")));
+    console.note(&format!(
+        "Run {} to see what is left.",
+        command!("overview --profile demo")
+    ));
     Ok(ExitStatus::Ok)
 }

@@ -28,7 +28,11 @@ impl Campaigns {
             .store
             .read_each(async |tx| {
                 let releases = tx.capabilities().function(campaigns::RELEASE);
-                Ok((tx.capabilities().service.clone(), releases, campaigns::list(tx, limit).await?))
+                Ok((
+                    tx.capabilities().service.clone(),
+                    releases,
+                    campaigns::list(tx, limit).await?,
+                ))
             })
             .await?;
         let (mut rows, mut without) = (Vec::new(), Vec::new());
@@ -39,7 +43,11 @@ impl Campaigns {
                 continue;
             };
             held |= releases && cohorts.iter().any(|cohort| cohort.held > 0);
-            rows.extend(cohorts.into_iter().map(|cohort| InService::new(&service, cohort)));
+            rows.extend(
+                cohorts
+                    .into_iter()
+                    .map(|cohort| InService::new(&service, cohort)),
+            );
         }
         let empty = rows.is_empty() && without.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
@@ -49,7 +57,9 @@ impl Campaigns {
             ));
         }
         if empty {
-            context.console.note("the service has no campaigns, and no dead letters are waiting for one");
+            context
+                .console
+                .note("the service has no campaigns, and no dead letters are waiting for one");
         }
         if held {
             let release = command!("dlq release-cohort FINGERPRINT");

@@ -69,8 +69,14 @@ impl Diff {
         let (left, right) = (Value::Object(left_document), Value::Object(right_document));
         let (left_shown, right_shown) = (payload.shown(&left), payload.shown(&right));
         let found = differences(
-            Side { value: &left, shown: &left_shown },
-            Side { value: &right, shown: &right_shown },
+            Side {
+                value: &left,
+                shown: &left_shown,
+            },
+            Side {
+                value: &right,
+                shown: &right_shown,
+            },
             Numbers::ByValue,
         );
         let summary = Summary::from_iter([
@@ -79,11 +85,14 @@ impl Diff {
             ("differences".to_owned(), json!(found.len())),
         ]);
         let equal = found.is_empty();
-        seen.record(context, &self.look.why(&context.settings)).await;
+        seen.record(context, &self.look.why(&context.settings))
+            .await;
         let status = context.emit(&KIND, &found, &summary)?;
         notes.iter().for_each(|note| context.console.note(note));
         let outcome = if equal { "are equal" } else { "differ" };
-        context.console.note(&format!("{left_name} (left) and {right_name} (right) {outcome}"));
+        context.console.note(&format!(
+            "{left_name} (left) and {right_name} (right) {outcome}"
+        ));
         Ok(status)
     }
 }
@@ -97,12 +106,16 @@ impl Letter {
 
 /// The dead letter that an id leads to, in the first service that has one.
 async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Letter> {
-    let found = context.store.read_each(async |tx| find_in(tx, id).await).await?;
-    found
-        .into_iter()
-        .flatten()
-        .next()
-        .ok_or_else(|| Error::new(ExitStatus::Conflict, format!("no dead letter found for {id}")))
+    let found = context
+        .store
+        .read_each(async |tx| find_in(tx, id).await)
+        .await?;
+    found.into_iter().flatten().next().ok_or_else(|| {
+        Error::new(
+            ExitStatus::Conflict,
+            format!("no dead letter found for {id}"),
+        )
+    })
 }
 
 async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
@@ -114,18 +127,29 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
     }
     let own = read.iter().position(|row| row.letter.dead_letter_id == id);
     // The dead letters come newest first, so a message id picks its newest one.
-    let Some(incarnation) = read.into_iter().nth(own.unwrap_or(0)) else { return Ok(None) };
+    let Some(incarnation) = read.into_iter().nth(own.unwrap_or(0)) else {
+        return Ok(None);
+    };
     let letter_id = incarnation.letter.dead_letter_id;
     let mut bodies = incarnations::envelopes(tx, &[letter_id]).await?;
     let stored = bodies.remove(&letter_id).unwrap_or_default();
-    Ok(Some(Letter { service: tx.capabilities().service.clone(), incarnation, stored, of_message }))
+    Ok(Some(Letter {
+        service: tx.capabilities().service.clone(),
+        incarnation,
+        stored,
+        of_message,
+    }))
 }
 
 /// A note that says which dead letter was chosen, if the id names a message that has several.
 fn ambiguity_note(letter: &Letter, id: Uuid) -> Option<String> {
     let own = letter.incarnation.letter.dead_letter_id;
-    (letter.of_message > 1 && own != id)
-        .then(|| format!("{id} has {} dead letters; using the newest, {own}", letter.of_message))
+    (letter.of_message > 1 && own != id).then(|| {
+        format!(
+            "{id} has {} dead letters; using the newest, {own}",
+            letter.of_message
+        )
+    })
 }
 
 fn name(letter: &Letter) -> String {
@@ -146,9 +170,15 @@ fn document(letter: &Letter) -> Result<Map<String, Value>> {
         }
         document.insert("envelope".to_owned(), Value::Object(envelope));
     } else {
-        document.insert("envelope".to_owned(), parsed(letter.stored.body.as_deref())?);
+        document.insert(
+            "envelope".to_owned(),
+            parsed(letter.stored.body.as_deref())?,
+        );
     }
-    document.insert("own_metadata".to_owned(), parsed(letter.stored.metadata.as_deref())?);
+    document.insert(
+        "own_metadata".to_owned(),
+        parsed(letter.stored.metadata.as_deref())?,
+    );
     Ok(document)
 }
 
@@ -162,21 +192,29 @@ fn without_envelope(message: &mut Value) {
 }
 
 /// The event of a dead letter, from the first service whose event store has it.
-async fn event(context: &mut Context<'_>, of: &Incarnation) -> Result<(String, Map<String, Value>)> {
+async fn event(
+    context: &mut Context<'_>,
+    of: &Incarnation,
+) -> Result<(String, Map<String, Value>)> {
     if of.event_id.is_some() {
-        return Err(Error::new(ExitStatus::Conflict, "a projection's dead letter has no body of its own")
-            .hint(format!(
-                "compare it with another dead letter, or view the event with {}",
-                command!("message show ID --payload")
-            )));
+        return Err(Error::new(
+            ExitStatus::Conflict,
+            "a projection's dead letter has no body of its own",
+        )
+        .hint(format!(
+            "compare it with another dead letter, or view the event with {}",
+            command!("message show ID --payload")
+        )));
     }
     let id = of.letter.source_id;
-    let found = context.store.read_each(async |tx| bodies::of_event(tx, id).await).await?;
+    let found = context
+        .store
+        .read_each(async |tx| bodies::of_event(tx, id).await)
+        .await?;
     let Some(stored) = found.into_iter().flatten().next() else {
         let none = format!("event {id} was not found in the event store");
-        return Err(
-            Error::new(ExitStatus::Conflict, none).hint("specify a second dead letter to compare with")
-        );
+        return Err(Error::new(ExitStatus::Conflict, none)
+            .hint("specify a second dead letter to compare with"));
     };
     if stored.body.is_none() {
         return Err(Error::new(
@@ -194,9 +232,15 @@ async fn event(context: &mut Context<'_>, of: &Incarnation) -> Result<(String, M
 }
 
 fn parsed(stored: Option<&str>) -> Result<Value> {
-    let Some(text) = stored else { return Ok(Value::Null) };
+    let Some(text) = stored else {
+        return Ok(Value::Null);
+    };
     serde_json::from_str(text).map_err(|error| {
-        Error::new(ExitStatus::Failed, "the body is too deeply nested to compare").because(error)
+        Error::new(
+            ExitStatus::Failed,
+            "the body is too deeply nested to compare",
+        )
+        .because(error)
     })
 }
 

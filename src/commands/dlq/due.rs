@@ -44,7 +44,10 @@ impl Due {
             return Err(Error::usage(format!(
                 "the service never automatically recovers dead letters with status {status}"
             ))
-            .hint(format!("use --status pending or --status recovering, or run {}", command!("dlq list"))));
+            .hint(format!(
+                "use --status pending or --status recovering, or run {}",
+                command!("dlq list")
+            )));
         }
         let mut list = DueLetters {
             filter,
@@ -58,8 +61,11 @@ impl Due {
 
 /// The statuses that `--status` accepts here. The service fetches pending and recovering dead letters (facts §3.1), and
 /// the filter `undecided` includes them.
-const DUE: [RecoveryStatus; 3] =
-    [RecoveryStatus::PENDING, RecoveryStatus::RECOVERING, RecoveryStatus::UNDECIDED];
+const DUE: [RecoveryStatus; 3] = [
+    RecoveryStatus::PENDING,
+    RecoveryStatus::RECOVERING,
+    RecoveryStatus::UNDECIDED,
+];
 
 /// How many of the latest campaigns are checked.
 const CAMPAIGNS: i64 = 100;
@@ -83,8 +89,14 @@ pub struct DueLetter {
 impl DueLetter {
     fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
         // A dead letter without a recovery time is due at once, even if its dead-letter time is in the future.
-        let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(now));
-        Self { due_at, next: letter.next(rules), letter }
+        let due_at = letter
+            .next_recovery_at
+            .unwrap_or(letter.dead_lettered_at.min(now));
+        Self {
+            due_at,
+            next: letter.next(rules),
+            letter,
+        }
     }
 }
 
@@ -94,13 +106,19 @@ struct Place(DuePlace);
 
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
-        vec![self.0.due_at.to_pg_micros().to_string(), self.0.dead_letter_id.to_string()]
+        vec![
+            self.0.due_at.to_pg_micros().to_string(),
+            self.0.dead_letter_id.to_string(),
+        ]
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
         let [due_at, id] = parts else { return None };
         let due_at = Instant::from_pg_micros(due_at.parse().ok()?);
-        Some(Self(DuePlace { due_at, dead_letter_id: parse_uuid(id).ok()? }))
+        Some(Self(DuePlace {
+            due_at,
+            dead_letter_id: parse_uuid(id).ok()?,
+        }))
     }
 }
 
@@ -123,15 +141,27 @@ impl listing::List for DueLetters {
         let (now, rules) = (tx.now(), tx.capabilities().recovery());
         self.scan_notes.insert(scan_note(rules));
         if after.is_none() && instances::live(tx).await?.is_empty() {
-            self.without_instance.insert(tx.capabilities().service.clone());
+            self.without_instance
+                .insert(tx.capabilities().service.clone());
         }
-        if after.is_none() && tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
+        if after.is_none()
+            && tx.capabilities().reads("wh_dlq_probe_campaigns")
+            && campaigns::any(tx).await?
+        {
             let campaigns = campaigns::list(tx, CAMPAIGNS).await?.unwrap_or_default();
-            let running = campaigns.iter().filter(|cohort| cohort.is_running()).count();
+            let running = campaigns
+                .iter()
+                .filter(|cohort| cohort.is_running())
+                .count();
             self.campaigns += running;
         }
-        let found =
-            due::list(tx, &self.filter, after.map(|after| (after.key.0, after.inclusive)), limit).await?;
+        let found = due::list(
+            tx,
+            &self.filter,
+            after.map(|after| (after.key.0, after.inclusive)),
+            limit,
+        )
+        .await?;
         let (places, rows): (Vec<DuePlace>, Vec<Decoded<DeadLetter>>) = found.into_iter().unzip();
         let asked = !self.filter.messages.verdicts.is_empty();
         let judgements = judged_letters(tx, &self.filter.messages, asked, &rows).await?;
@@ -144,9 +174,10 @@ impl listing::List for DueLetters {
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
-            Decoded::Read((row, judgement)) => {
-                self.filter.messages.admits(row.letter.error_text.as_deref(), judgement.as_ref())
-            }
+            Decoded::Read((row, judgement)) => self
+                .filter
+                .messages
+                .admits(row.letter.error_text.as_deref(), judgement.as_ref()),
             Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
         }
     }
@@ -188,7 +219,12 @@ impl listing::List for DueLetters {
                 "no instance of {service} is running, so its dead letters won't be recovered until one starts"
             )
         });
-        self.scan_notes.iter().cloned().chain(campaigns).chain(without_instance).collect()
+        self.scan_notes
+            .iter()
+            .cloned()
+            .chain(campaigns)
+            .chain(without_instance)
+            .collect()
     }
 }
 
@@ -208,7 +244,9 @@ fn step_name(due: &DueLetter) -> &'static str {
 /// `1 of 3`.
 fn attempt_of(step: PolicyStep) -> Option<String> {
     match step {
-        PolicyStep::Recover { attempt, policy } => Some(format!("{attempt} of {}", policy.max_attempts)),
+        PolicyStep::Recover { attempt, policy } => {
+            Some(format!("{attempt} of {}", policy.max_attempts))
+        }
         PolicyStep::End { .. } => None,
     }
 }

@@ -58,30 +58,47 @@ impl Edit {
             };
             if draft.keep {
                 let path = draft.path().display().to_string();
-                context
-                    .console
-                    .warn(&format!("your edit was saved; to use it, add `--body {}`", quote(&path)));
+                context.console.warn(&format!(
+                    "your edit was saved; to use it, add `--body {}`",
+                    quote(&path)
+                ));
             }
         }
         result
     }
 
     /// Gets the new body, shows the differences, and sends the new message.
-    async fn edit(self, context: &mut Context<'_>, draft: &mut Option<Draft>) -> Result<Conclusion> {
+    async fn edit(
+        self,
+        context: &mut Context<'_>,
+        draft: &mut Option<Draft>,
+    ) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
-        let ticket = why.ticket.as_ref().map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
+        let ticket = why
+            .ticket
+            .as_ref()
+            .map(|ticket| format!(" [{ticket}]"))
+            .unwrap_or_default();
         let actor = context.actor()?.name;
         let redactor = redactor(&context.settings)?;
         // The message gets a new id, which has no observations yet.
-        let options = Options { reset_observations: true, ..self.options };
+        let options = Options {
+            reset_observations: true,
+            ..self.options
+        };
         let (replay, id) = (Replaying::new(options, &context.settings)?, self.id);
         let look = async |tx: &mut ReadTx<'_>| {
             let mut planned = replay.plan(tx, &[id]).await?;
             object_to_uneditable(&mut planned, tx.capabilities().recovery());
-            let ready =
-                planned.iter().any(|item| item.decisive(&replay.overrides()).iter().all(|one| one.ask));
-            let target = planned.iter().filter(|_| ready).find_map(|item| item.target.as_ref());
-            let Some((message, letter)) = target.and_then(|of| Some((of.message_id, of.dead_letter_id?)))
+            let ready = planned
+                .iter()
+                .any(|item| item.decisive(&replay.overrides()).iter().all(|one| one.ask));
+            let target = planned
+                .iter()
+                .filter(|_| ready)
+                .find_map(|item| item.target.as_ref());
+            let Some((message, letter)) =
+                target.and_then(|of| Some((of.message_id, of.dead_letter_id?)))
             else {
                 return Ok(None);
             };
@@ -91,7 +108,11 @@ impl Edit {
         };
         let old = context.store.read(look).await?;
         let message_id = Uuid::now_v7();
-        let mut edit = edits::Edit { message_id, old_body: String::new(), new_body: String::new() };
+        let mut edit = edits::Edit {
+            message_id,
+            old_body: String::new(),
+            new_body: String::new(),
+        };
         let mut changed = Vec::new();
         // No body means that there is an objection, which `changes::run` reports below.
         if let Some((old, seen)) = old {
@@ -106,17 +127,30 @@ impl Edit {
                 return Ok(Previewed::ready(1).into());
             }
             let before: Value = serde_json::from_str(&old).map_err(|error| {
-                Error::new(ExitStatus::Conflict, "the body is too deeply nested to edit").because(error)
+                Error::new(
+                    ExitStatus::Conflict,
+                    "the body is too deeply nested to edit",
+                )
+                .because(error)
             })?;
             let after = in_envelope(&before, self.new_body(context, &old, draft)?)?;
-            let (before_shown, after_shown) = (redacted(&before, &redactor), redacted(&after, &redactor));
+            let (before_shown, after_shown) =
+                (redacted(&before, &redactor), redacted(&after, &redactor));
             let found = differences(
-                Side { value: &before, shown: &before_shown },
-                Side { value: &after, shown: &after_shown },
+                Side {
+                    value: &before,
+                    shown: &before_shown,
+                },
+                Side {
+                    value: &after,
+                    shown: &after_shown,
+                },
                 Numbers::AsWritten,
             );
             if found.is_empty() {
-                context.console.note("the body is unchanged, so nothing was sent");
+                context
+                    .console
+                    .note("the body is unchanged, so nothing was sent");
                 return Ok(Previewed::SKIPPED.into());
             }
             for difference in &found {
@@ -126,16 +160,45 @@ impl Edit {
                 });
             }
             changed = found.iter().map(place).collect();
-            edit = edits::Edit { message_id, old_body: old, new_body: after.to_string() };
+            edit = edits::Edit {
+                message_id,
+                old_body: old,
+                new_body: after.to_string(),
+            };
         }
-        let note = format!("edit: superseded by message {message_id}: {}{ticket}", why.reason);
-        let verb = Editing { replay, options: self.options, edit, changed, actor, note };
-        let named = NamedIds { ids: vec![self.id], malformed: Vec::new() };
-        changes::run(context, &verb, &Chosen::named(named), &self.change, &BulkFlags::default()).await
+        let note = format!(
+            "edit: superseded by message {message_id}: {}{ticket}",
+            why.reason
+        );
+        let verb = Editing {
+            replay,
+            options: self.options,
+            edit,
+            changed,
+            actor,
+            note,
+        };
+        let named = NamedIds {
+            ids: vec![self.id],
+            malformed: Vec::new(),
+        };
+        changes::run(
+            context,
+            &verb,
+            &Chosen::named(named),
+            &self.change,
+            &BulkFlags::default(),
+        )
+        .await
     }
 
     /// Reads the new body from `--body` or from the editor.
-    fn new_body(&self, context: &mut Context<'_>, old: &str, draft: &mut Option<Draft>) -> Result<Value> {
+    fn new_body(
+        &self,
+        context: &mut Context<'_>,
+        old: &str,
+        draft: &mut Option<Draft>,
+    ) -> Result<Value> {
         if let Some(file) = &self.body {
             let text = if file == "-" {
                 read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
@@ -146,18 +209,26 @@ impl Edit {
                     Error::usage(format!("could not read the --body file {file}")).because(error)
                 })?
             };
-            return parse(&text).map_err(|why| Error::usage(format!("the body is not valid JSON: {why}")));
+            return parse(&text)
+                .map_err(|why| Error::usage(format!("the body is not valid JSON: {why}")));
         }
         if !context.console.interactive() {
             return Err(Error::usage("can't open an editor without a terminal")
                 .hint("pass the new body with `--body FILE`, or `--body -` for standard input"));
         }
-        let editor = context.env.var("VISUAL").or(context.env.var("EDITOR")).map(str::to_owned);
+        let editor = context
+            .env
+            .var("VISUAL")
+            .or(context.env.var("EDITOR"))
+            .map(str::to_owned);
         let Some(editor) = editor else {
             return Err(Error::usage("no editor is configured")
                 .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
-        let draft = draft.insert(Draft::new(Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")), old)?);
+        let draft = draft.insert(Draft::new(
+            Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")),
+            old,
+        )?);
         loop {
             let edited = draft.edit(&editor);
             // The editor may have saved before it failed.
@@ -165,7 +236,9 @@ impl Edit {
             let text = edited?;
             match parse(&text) {
                 Ok(body) => return Ok(body),
-                Err(why) => context.console.warn(&format!("the body is not valid JSON: {why}")),
+                Err(why) => context
+                    .console
+                    .warn(&format!("the body is not valid JSON: {why}")),
             }
             if !ui::confirm("edit it again?")? {
                 return Err(ui::declined());
@@ -176,7 +249,11 @@ impl Edit {
 
 fn parse(text: &str) -> Result<Value, String> {
     let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    if has_nul(&body) { Err("a string contains a NUL character".to_owned()) } else { Ok(body) }
+    if has_nul(&body) {
+        Err("a string contains a NUL character".to_owned())
+    } else {
+        Ok(body)
+    }
 }
 
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise (facts §3.6).
@@ -185,7 +262,10 @@ fn in_envelope(before: &Value, after: Value) -> Result<Value> {
     if KEYS.iter().any(|key| before.get(key).is_none()) {
         return Ok(after);
     }
-    let missing: Vec<&str> = KEYS.into_iter().filter(|key| after.get(key).is_none()).collect();
+    let missing: Vec<&str> = KEYS
+        .into_iter()
+        .filter(|key| after.get(key).is_none())
+        .collect();
     match missing.first() {
         None => Ok(after),
         Some(_) if missing.len() == KEYS.len() => {
@@ -208,7 +288,9 @@ fn has_nul(value: &Value) -> bool {
     match value {
         Value::String(text) => text.contains('\0'),
         Value::Array(items) => items.iter().any(has_nul),
-        Value::Object(fields) => fields.iter().any(|(key, value)| key.contains('\0') || has_nul(value)),
+        Value::Object(fields) => fields
+            .iter()
+            .any(|(key, value)| key.contains('\0') || has_nul(value)),
         _ => false,
     }
 }
@@ -221,14 +303,23 @@ fn redacted(body: &Value, redactor: &Redactor) -> Value {
 
 /// The JSON path of a difference, or `body` for the root.
 fn place(difference: &Difference) -> String {
-    if difference.path.is_empty() { "body".to_owned() } else { path_text(&difference.path) }
+    if difference.path.is_empty() {
+        "body".to_owned()
+    } else {
+        path_text(&difference.path)
+    }
 }
 
 fn describe(difference: &Difference) -> String {
     let value = |value: &Option<Value>| match value {
         None => "nothing".to_owned(),
-        Some(value) => truncate_width(&escape_terminal(&value.to_string()), VALUE_WIDTH).into_owned(),
+        Some(value) => {
+            truncate_width(&escape_terminal(&value.to_string()), VALUE_WIDTH).into_owned()
+        }
     };
     let (before, after) = (value(&difference.left), value(&difference.right));
-    format!("{}: {before} -> {after}", escape_terminal(&place(difference)))
+    format!(
+        "{}: {before} -> {after}",
+        escape_terminal(&place(difference))
+    )
 }

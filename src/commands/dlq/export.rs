@@ -52,38 +52,61 @@ impl Export {
             Format::Table | Format::Ndjson => Form::Ndjson,
             Format::Csv => Form::Csv,
             Format::Json | Format::Ids | Format::Markdown => {
-                return Err(
-                    Error::usage("exports only support ndjson and csv").hint("use `-o ndjson` or `-o csv`")
-                );
+                return Err(Error::usage("exports only support ndjson and csv")
+                    .hint("use `-o ndjson` or `-o csv`"));
             }
         };
         let (only, unknown, selection) = match self.ids {
-            ids if ids.is_empty() => {
-                (None, Vec::new(), json!({"filter": self.filter.recorded(&context.settings)}))
-            }
+            ids if ids.is_empty() => (
+                None,
+                Vec::new(),
+                json!({"filter": self.filter.recorded(&context.settings)}),
+            ),
             ids => {
                 let found = find(context, &IdArgs { ids }).await?;
-                (Some(found.letters), found.unknown, json!({"ids": found.known}))
+                (
+                    Some(found.letters),
+                    found.unknown,
+                    json!({"ids": found.known}),
+                )
             }
         };
         let filter = self.filter.filter(&context.settings)?;
-        let mut file = self.to.as_deref().map(|path| Destination::create(path, self.force)).transpose()?;
+        let mut file = self
+            .to
+            .as_deref()
+            .map(|path| Destination::create(path, self.force))
+            .transpose()?;
         let mut write = |context: &mut Context<'_>, text: &str| match &mut file {
             Some(file) => file.write(text),
             None => context.console.print(text),
         };
-        let admitted = context.store.read(async |tx| dead_letter_copies::admitted(tx, &filter).await).await?;
+        let admitted = context
+            .store
+            .read(async |tx| dead_letter_copies::admitted(tx, &filter).await)
+            .await?;
         let all = async |tx: &mut ReadTx<'_>| {
             dead_letter_copies::count(tx, &filter, only.as_deref(), &admitted).await
         };
         // More dead letters may arrive before they are read, so a count of zero is treated as unknown.
-        let expected = context.store.read(all).await.ok().filter(|count| *count > 0);
+        let expected = context
+            .store
+            .read(all)
+            .await
+            .ok()
+            .filter(|count| *count > 0);
         let why = self.look.why(&context.settings);
         looks::record(context, &why, "", selection, expected).await;
         if form == Form::Csv {
-            let columns = context.store.read(async |tx| dead_letter_copies::columns(tx).await).await?;
+            let columns = context
+                .store
+                .read(async |tx| dead_letter_copies::columns(tx).await)
+                .await?;
             let mut heading = String::new();
-            csv_line(columns.iter().map(|column| Some(column.name.as_str())), &mut heading);
+            csv_line(
+                columns.iter().map(|column| Some(column.name.as_str())),
+                &mut heading,
+            );
             write(context, &heading)?;
         }
         // A progress bar would garble an export that goes to the terminal.
@@ -95,7 +118,8 @@ impl Export {
             let page = context
                 .store
                 .read(async |tx| {
-                    dead_letter_copies::page(tx, &filter, only.as_deref(), &admitted, form, place).await
+                    dead_letter_copies::page(tx, &filter, only.as_deref(), &admitted, form, place)
+                        .await
                 })
                 .await?;
             write(context, &page.text)?;
@@ -107,10 +131,19 @@ impl Export {
         if let Some(file) = file {
             file.finish()?;
         }
-        let place = self.to.as_ref().map(|path| format!(" to {}", path.display())).unwrap_or_default();
-        context.console.note(&format!("exported {}{place}", counted(count, "dead letter", "dead letters")));
+        let place = self
+            .to
+            .as_ref()
+            .map(|path| format!(" to {}", path.display()))
+            .unwrap_or_default();
+        context.console.note(&format!(
+            "exported {}{place}",
+            counted(count, "dead letter", "dead letters")
+        ));
         for id in &unknown {
-            context.console.warn(&format!("no dead letter found for {id}"));
+            context
+                .console
+                .warn(&format!("no dead letter found for {id}"));
         }
         if let Some(path) = self.to.filter(|_| count > 0) {
             // Without our connection flags, because they belong in another database.
@@ -120,7 +153,11 @@ impl Export {
                 program()
             ));
         }
-        Ok(status_of_shown(context.status_of_list(count), count > 0, !unknown.is_empty()))
+        Ok(status_of_shown(
+            context.status_of_list(count),
+            count > 0,
+            !unknown.is_empty(),
+        ))
     }
 }
 
@@ -135,8 +172,15 @@ struct ResolvedIds {
 
 async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
     let named = ids.read(context.console)?;
-    let found = context.store.read(async |tx| dead_letters::named(tx, &named.ids).await).await?;
-    let missing = named.ids.iter().filter(|id| !found.contains_key(id)).map(Uuid::to_string);
+    let found = context
+        .store
+        .read(async |tx| dead_letters::named(tx, &named.ids).await)
+        .await?;
+    let missing = named
+        .ids
+        .iter()
+        .filter(|id| !found.contains_key(id))
+        .map(Uuid::to_string);
     let unknown = named.malformed.iter().cloned().chain(missing).collect();
     let (mut letters, mut known) = (Vec::new(), BTreeSet::new());
     for named in found.into_values() {
@@ -145,5 +189,9 @@ async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
         known.extend(named.found.iter().map(|found| found.letter.source_id));
     }
     known.extend(&letters);
-    Ok(ResolvedIds { letters, known, unknown })
+    Ok(ResolvedIds {
+        letters,
+        known,
+        unknown,
+    })
 }

@@ -24,9 +24,15 @@ pub struct GiveUp {
 impl GiveUp {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::GiveUp, &self.change)?;
-        let conclusion = self.selection.run(context, &giving_up(author), &self.change).await?;
+        let conclusion = self
+            .selection
+            .run(context, &giving_up(author), &self.change)
+            .await?;
         if conclusion.made.is_some() {
-            context.next_step("to delete old ones later", &command!("dlq purge --older-than 90d"));
+            context.next_step(
+                "to delete old ones later",
+                &command!("dlq purge --older-than 90d"),
+            );
         }
         Ok(conclusion)
     }

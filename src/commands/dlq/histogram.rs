@@ -93,9 +93,15 @@ impl GroupBy {
     /// Turns a key from the database into the label of its group.
     fn label(self, key: String) -> String {
         match self {
-            Self::Reason => key.parse().map_or(key, |number| FailureReason::from_i32(number).to_string()),
-            Self::Status => key.parse().map_or(key, |number| RecoveryStatus::from_i32(number).to_string()),
-            Self::Age => key.parse().map_or(key, |bucket| age_name(bucket).to_owned()),
+            Self::Reason => key
+                .parse()
+                .map_or(key, |number| FailureReason::from_i32(number).to_string()),
+            Self::Status => key
+                .parse()
+                .map_or(key, |number| RecoveryStatus::from_i32(number).to_string()),
+            Self::Age => key
+                .parse()
+                .map_or(key, |bucket| age_name(bucket).to_owned()),
             _ => key,
         }
     }
@@ -125,7 +131,9 @@ impl Histogram {
                     tally.add(group(counted, by));
                 };
                 match by.column() {
-                    Some(column) => dead_letter_counts::count(tx, &filter, column, most, take).await?,
+                    Some(column) => {
+                        dead_letter_counts::count(tx, &filter, column, most, take).await?
+                    }
                     None => tenants::count(tx, &filter, |group| tally.add(group)).await?,
                 }
                 let mut histogram = tally.histogram(by.order(), limit);
@@ -139,7 +147,14 @@ impl Histogram {
             })
             .await?;
         let histograms = histograms.into_iter().flatten().collect();
-        histogram::print(context, &KIND, by.name(), &filter.messages, histograms, (list, by.flag()))
+        histogram::print(
+            context,
+            &KIND,
+            by.name(),
+            &filter.messages,
+            histograms,
+            (list, by.flag()),
+        )
     }
 }
 
@@ -148,13 +163,33 @@ fn group(counted: Counted, by: GroupBy) -> Group {
     let (key, example) = match by {
         GroupBy::Signature => {
             let example = error.map(normalized).filter(|text| !text.is_empty());
-            (error.and_then(signature).map(|signature| signature.to_string()), example)
+            (
+                error
+                    .and_then(signature)
+                    .map(|signature| signature.to_string()),
+                example,
+            )
         }
         _ => (counted.key.clone(), None),
     };
-    let Counted { count, needs_decision, oldest, newest, .. } = counted;
-    Group { key, example, count, needs_decision: Some(needs_decision), oldest, newest }
+    let Counted {
+        count,
+        needs_decision,
+        oldest,
+        newest,
+        ..
+    } = counted;
+    Group {
+        key,
+        example,
+        count,
+        needs_decision: Some(needs_decision),
+        oldest,
+        newest,
+    }
 }
 
-pub static KIND: Kind<InService<Bar>> =
-    histogram::kind("dead-letter-histogram", "Dead letters that share a value of the grouped field");
+pub static KIND: Kind<InService<Bar>> = histogram::kind(
+    "dead-letter-histogram",
+    "Dead letters that share a value of the grouped field",
+);

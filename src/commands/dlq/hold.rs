@@ -33,7 +33,9 @@ impl Hold {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::Hold, &self.change)?;
         let verb = Holding {
-            options: HoldOptions { until_deploy: self.until_deploy },
+            options: HoldOptions {
+                until_deploy: self.until_deploy,
+            },
             guard: self.guard,
             handover: Handover::new(self.handover, &context.settings),
             author,

@@ -50,7 +50,9 @@ impl Import {
         let count = ids.len();
         if count == 0 {
             let name = import_file::display_name(&self.file);
-            context.console.warn(&format!("{name} contains no dead letters, so there is nothing to import"));
+            context.console.warn(&format!(
+                "{name} contains no dead letters, so there is nothing to import"
+            ));
         }
         if let Some(most) = self.max_items.filter(|&most| count as u64 > most) {
             return Err(Error::new(
@@ -68,7 +70,11 @@ impl Import {
             rerun: self.rerun,
             author,
         };
-        let bulk = BulkFlags { max_items: self.max_items, chunk: Some(self.chunk), ..BulkFlags::default() };
+        let bulk = BulkFlags {
+            max_items: self.max_items,
+            chunk: Some(self.chunk),
+            ..BulkFlags::default()
+        };
         let chosen = Chosen::new(Members::Ids(ids), json!({"file": verb.name, "ids": count}));
         changes::run(context, &verb, &chosen, &self.change, &bulk).await
     }
@@ -76,6 +82,12 @@ impl Import {
 
 /// Makes the path absolute, so that the import can be resumed from any folder. `-` is unchanged.
 fn absolute_path(name: String) -> String {
-    let path = (name != "-").then(|| std::path::absolute(&name).ok()?.into_os_string().into_string().ok());
+    let path = (name != "-").then(|| {
+        std::path::absolute(&name)
+            .ok()?
+            .into_os_string()
+            .into_string()
+            .ok()
+    });
     path.flatten().unwrap_or(name)
 }

@@ -32,47 +32,82 @@ pub struct List {
     #[command(flatten)]
     filter: DeadLetterFlags,
     /// Sort order, by the time the message was dead-lettered
-    #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
     /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only once for
     /// each
-    #[arg(long, value_name = "FILE", help_heading = "Page", conflicts_with = "fail_if_found")]
+    #[arg(
+        long,
+        value_name = "FILE",
+        help_heading = "Page",
+        conflicts_with = "fail_if_found"
+    )]
     fail_if_new: Option<PathBuf>,
 }
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.fail_if_new.is_some() && context.fleet_member().is_some() {
-            return Err(Error::usage("`--fail-if-new` can only track one database")
-                .hint("use `--fail-if-found`, or run each `--profile` separately with its own file"));
+            return Err(
+                Error::usage("`--fail-if-new` can only track one database").hint(
+                    "use `--fail-if-found`, or run each `--profile` separately with its own file",
+                ),
+            );
         }
-        if self.fail_if_new.is_some() && (self.sort == TimeOrder::Oldest || self.page.after.is_some()) {
-            return Err(Error::usage("`--fail-if-new` lists the newest dead letters first")
-                .hint("remove `--sort` and `--after`"));
+        if self.fail_if_new.is_some()
+            && (self.sort == TimeOrder::Oldest || self.page.after.is_some())
+        {
+            return Err(
+                Error::usage("`--fail-if-new` lists the newest dead letters first")
+                    .hint("remove `--sort` and `--after`"),
+            );
         }
         self.filter.messages.warn_of_empty_text(context.console);
 
         let typed = self.filter.typed(&[]);
         let filter = self.filter.filter(&context.settings)?;
-        let mut list = DeadLetters { filter, order: self.sort, typed, shown: Vec::new() };
+        let mut list = DeadLetters {
+            filter,
+            order: self.sort,
+            typed,
+            shown: Vec::new(),
+        };
         let status = listing::run(context, &mut list, &self.page).await?;
-        let Some(file) = self.fail_if_new else { return Ok(status) };
+        let Some(file) = self.fail_if_new else {
+            return Ok(status);
+        };
 
         let shown = std::mem::take(&mut list.shown);
         let mut matches = shown.clone();
         if shown.len() as u64 == self.page.limit {
-            listing::for_each(context, &mut list, |(position, _)| matches.push(position.id)).await?;
+            listing::for_each(context, &mut list, |(position, _)| {
+                matches.push(position.id)
+            })
+            .await?;
         }
 
         let mut new = reported::record(&file, &matches)?;
-        let status = if new.is_empty() { status } else { ExitStatus::Found };
+        let status = if new.is_empty() {
+            status
+        } else {
+            ExitStatus::Found
+        };
         for id in &shown {
             new.remove(id);
         }
         if let Some(example) = new.first() {
-            context.console.warn(&format!("new dead letters not shown: {}, such as {example}", new.len()));
+            context.console.warn(&format!(
+                "new dead letters not shown: {}, such as {example}",
+                new.len()
+            ));
         }
         Ok(status)
     }
@@ -120,8 +155,15 @@ impl listing::List for DeadLetters {
 
         let verdicts = shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
         let judgements = judged_letters(tx, &self.filter.messages, verdicts, &rows).await?;
-        let ids = rows.iter().filter_map(Decoded::as_read).map(|row| row.dead_letter_id);
-        let ids: Vec<Uuid> = if shown.needs(Lookup::Tenant) { ids.collect() } else { Vec::new() };
+        let ids = rows
+            .iter()
+            .filter_map(Decoded::as_read)
+            .map(|row| row.dead_letter_id);
+        let ids: Vec<Uuid> = if shown.needs(Lookup::Tenant) {
+            ids.collect()
+        } else {
+            Vec::new()
+        };
         let mut tenants = tenants::of(tx, &ids).await?;
         let letter = |(row, judgement): (Decoded<DeadLetter>, Option<Judgement>)| {
             row.map(|row| ListedLetter {
@@ -137,9 +179,12 @@ impl listing::List for DeadLetters {
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
-            Decoded::Read(ListedLetter { letter, judgement, .. }) => {
-                self.filter.messages.admits(letter.error_text.as_deref(), judgement.as_ref())
-            }
+            Decoded::Read(ListedLetter {
+                letter, judgement, ..
+            }) => self
+                .filter
+                .messages
+                .admits(letter.error_text.as_deref(), judgement.as_ref()),
             Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
         }
     }
@@ -165,10 +210,18 @@ impl listing::List for DeadLetters {
     }
 
     fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<Step> {
-        let Some(ListedLetter { letter, .. }) = first.as_read() else { return Vec::new() };
+        let Some(ListedLetter { letter, .. }) = first.as_read() else {
+            return Vec::new();
+        };
         vec![
-            ("show the first one", command!("dlq show {}", letter.dead_letter_id).of(service)),
-            ("group by error", command!("dlq groups{}", self.typed).in_whole_fleet()),
+            (
+                "show the first one",
+                command!("dlq show {}", letter.dead_letter_id).of(service),
+            ),
+            (
+                "group by error",
+                command!("dlq groups{}", self.typed).in_whole_fleet(),
+            ),
         ]
     }
 
@@ -187,7 +240,12 @@ pub fn next_cell(next: Next) -> Cell {
         Next::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
         _ => None,
     };
-    WordAt { word: next.name(), shown: next.shown(), at }.into()
+    WordAt {
+        word: next.name(),
+        shown: next.shown(),
+        at,
+    }
+    .into()
 }
 
 /// When the service recovers the dead letter. `None` if it never does, or does so at its next scan.

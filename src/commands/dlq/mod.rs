@@ -27,7 +27,10 @@ use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 
-#[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "there is one, and it lives for the whole run"
+)]
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {

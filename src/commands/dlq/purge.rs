@@ -41,10 +41,23 @@ impl Purge {
                 "for example, `--older-than 90d` selects messages that were dead-lettered (and recovered, if applicable) over 90 days ago",
             ));
         }
-        let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});
+        let selection =
+            json!({"filter": self.filter.recorded(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
         let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
-        let verb = Purging { options: PurgeOptions { keep_seconds: self.keep.as_secs() }, guard: self.guard };
-        changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await
+        let verb = Purging {
+            options: PurgeOptions {
+                keep_seconds: self.keep.as_secs(),
+            },
+            guard: self.guard,
+        };
+        changes::run(
+            context,
+            &verb,
+            &Chosen::new(members, selection),
+            &self.change,
+            &self.bulk,
+        )
+        .await
     }
 }

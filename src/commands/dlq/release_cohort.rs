@@ -45,18 +45,37 @@ impl ReleaseCohort {
         }
         let fingerprint = self.fingerprint.trim().to_owned();
         let author = Author::of(context, Action::ReleaseCohort, &self.change)?;
-        let held = context.store.read(async |tx| campaigns::cohort(tx, &fingerprint).await).await?;
+        let held = context
+            .store
+            .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
+            .await?;
         if held.is_empty() {
             return Err(Error::conflict(format!(
                 "the service is not holding any dead letters for error '{fingerprint}'"
             ))
-            .hint(format!("run {} to list errors with held dead letters", command!("dlq campaigns"))));
+            .hint(format!(
+                "run {} to list errors with held dead letters",
+                command!("dlq campaigns")
+            )));
         }
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
         let handover = Handover::new(self.handover, &context.settings);
-        let verb = Releasing { options: CohortOptions { fingerprint, stagger_seconds }, handover, author };
-        changes::run(context, &verb, &Chosen::new(Members::Ids(held), selection), &self.change, &self.bulk)
-            .await
+        let verb = Releasing {
+            options: CohortOptions {
+                fingerprint,
+                stagger_seconds,
+            },
+            handover,
+            author,
+        };
+        changes::run(
+            context,
+            &verb,
+            &Chosen::new(Members::Ids(held), selection),
+            &self.change,
+            &self.bulk,
+        )
+        .await
     }
 }

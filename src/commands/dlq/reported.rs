@@ -28,7 +28,9 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
     match fs::metadata(file) {
         Ok(found) if found.is_file() => {
             let text = read_file(file, MESSAGE_BYTES)?;
-            text.lines().map(|line| parse_uuid(line).map_err(io::Error::other)).collect()
+            text.lines()
+                .map(|line| parse_uuid(line).map_err(io::Error::other))
+                .collect()
         }
         Ok(_) => Err(io::Error::other("not a regular file")),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
@@ -39,13 +41,16 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
 /// Replaces the file atomically, so a run that is killed leaves it unchanged.
 fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
     let mut destination = Destination::create(file, true)?;
-    ids.iter().try_for_each(|id| destination.write(&format!("{id}\n")))?;
+    ids.iter()
+        .try_for_each(|id| destination.write(&format!("{id}\n")))?;
     destination.finish()
 }
 
 fn file_error(what: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
-    let message =
-        format!("could not {what} {}, which tracks the dead letters already reported", file.display());
+    let message = format!(
+        "could not {what} {}, which tracks the dead letters already reported",
+        file.display()
+    );
     Error::new(ExitStatus::Failed, message)
         .because(cause)
         .hint("use a dedicated file in a writable directory for --fail-if-new")

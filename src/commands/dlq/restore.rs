@@ -40,6 +40,13 @@ impl Restore {
             (Members::Ids(ids.into_iter().collect()), selection)
         };
         let verb = Restoring { purge: self.purge };
-        changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await
+        changes::run(
+            context,
+            &verb,
+            &Chosen::new(members, selection),
+            &self.change,
+            &self.bulk,
+        )
+        .await
     }
 }

@@ -58,8 +58,16 @@ impl Show {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
         let (ids, with_bodies) = (&named.ids, payload.is_some());
-        let found = context.store.read_each(async |tx| find(tx, ids, with_bodies).await).await?;
-        let replays = if context.console.layout().shown(&KIND)?.needs(Lookup::ReplayPlan) {
+        let found = context
+            .store
+            .read_each(async |tx| find(tx, ids, with_bodies).await)
+            .await?;
+        let replays = if context
+            .console
+            .layout()
+            .shown(&KIND)?
+            .needs(Lookup::ReplayPlan)
+        {
             let letters = found.iter().flat_map(|found| {
                 let read = found.incarnations.iter().filter_map(Decoded::as_read);
                 read.map(|row| (found.service.clone(), row.letter.dead_letter_id))
@@ -88,14 +96,18 @@ impl Show {
                         }
                         let replay = replays.get(&id);
                         if steps.is_empty() {
-                            steps = suggestions(id, message, replay, payload.is_some(), &found.service);
+                            steps =
+                                suggestions(id, message, replay, payload.is_some(), &found.service);
                         }
                         let details = details(row, &mut found, payload.as_ref(), replay);
                         rows.push(InService::new(&found.home, Decoded::Read(details)));
                     }
                     Decoded::Unreadable(odd) => {
                         known.insert(odd.id);
-                        warnings.push(format!("dead letter {} could not be read: {}", odd.id, odd.why));
+                        warnings.push(format!(
+                            "dead letter {} could not be read: {}",
+                            odd.id, odd.why
+                        ));
                         rows.push(InService::new(&found.home, Decoded::Unreadable(odd)));
                     }
                 }
@@ -107,17 +119,35 @@ impl Show {
                 )
             }));
         }
-        let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !known.contains(id)).collect();
+        let missing: Vec<Uuid> = ids
+            .iter()
+            .copied()
+            .filter(|id| !known.contains(id))
+            .collect();
         let mut others = other_ids::sentences(context, &missing).await?;
         let mut unknown: Vec<String> = missing
             .iter()
-            .map(|id| others.remove(id).unwrap_or_else(|| format!("no dead letter found for {id}")))
+            .map(|id| {
+                others
+                    .remove(id)
+                    .unwrap_or_else(|| format!("no dead letter found for {id}"))
+            })
             .collect();
-        unknown.extend(named.malformed.iter().map(|word| format!("'{word}' is not a valid ID")));
+        unknown.extend(
+            named
+                .malformed
+                .iter()
+                .map(|word| format!("'{word}' is not a valid ID")),
+        );
         let any_known = !rows.is_empty();
-        bodies.record(context, &self.payload.look.why(&context.settings)).await;
+        bodies
+            .record(context, &self.payload.look.why(&context.settings))
+            .await;
         let status = print(context, rows)?;
-        warnings.iter().chain(&unknown).for_each(|warning| context.console.warn(warning));
+        warnings
+            .iter()
+            .chain(&unknown)
+            .for_each(|warning| context.console.warn(warning));
         next_steps::print(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
@@ -134,11 +164,20 @@ fn suggestions(
     let replayable = replay.is_some_and(|replay| replay.replayable);
     let steps = [
         (replayable, ("replay it", command!("replay {id}"))),
-        (!has_payload, ("view the payload", command!("dlq show {id} --payload"))),
-        (true, ("trace the message", command!("message show {message}"))),
+        (
+            !has_payload,
+            ("view the payload", command!("dlq show {id} --payload")),
+        ),
+        (
+            true,
+            ("trace the message", command!("message show {message}")),
+        ),
     ];
     let of = |(label, command): Step| (label, command.of(service));
-    steps.into_iter().filter_map(|(helps, step)| helps.then(|| of(step))).collect()
+    steps
+        .into_iter()
+        .filter_map(|(helps, step)| helps.then(|| of(step)))
+        .collect()
 }
 
 async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<ServiceLetters> {
@@ -152,7 +191,9 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
         .collect();
     let mut stacks = BTreeMap::new();
     for row in &incarnations {
-        if let Decoded::Read(Incarnation { stack_id: Some(id), .. }) = row
+        if let Decoded::Read(Incarnation {
+            stack_id: Some(id), ..
+        }) = row
             && !stacks.contains_key(id)
         {
             stacks.insert(id.clone(), incarnations::stack(tx, id).await?);
@@ -198,10 +239,17 @@ impl LetterDetails {
     fn summary(&self) -> String {
         let letter = self.letter();
         let Subject { name, error } = Subject::of_letter(letter, letter.error_text.clone());
-        let error =
-            error.as_deref().map(first_line).filter(|line| !line.is_empty()).unwrap_or("no error text");
+        let error = error
+            .as_deref()
+            .map(first_line)
+            .filter(|line| !line.is_empty())
+            .unwrap_or("no error text");
         let attempts = counted(letter.attempts, "attempt", "attempts");
-        format!("{} was dead-lettered after {attempts}: {}", short_type(&name), short_error(error))
+        format!(
+            "{} was dead-lettered after {attempts}: {}",
+            short_type(&name),
+            short_error(error)
+        )
     }
 }
 
@@ -212,7 +260,10 @@ fn details(
     replay: Option<&Outlook>,
 ) -> LetterDetails {
     let id = incarnation.letter.dead_letter_id;
-    let stack = incarnation.stack_id.as_ref().and_then(|id| found.stacks.get(id));
+    let stack = incarnation
+        .stack_id
+        .as_ref()
+        .and_then(|id| found.stacks.get(id));
     LetterDetails {
         next: incarnation.letter.next(found.recovery),
         replay: replay.cloned(),
@@ -226,25 +277,36 @@ fn details(
 }
 
 /// Prints the dead letters, with a placeholder for each unreadable one.
-fn print(context: &mut Context<'_>, rows: Vec<InService<Decoded<LetterDetails>>>) -> Result<ExitStatus> {
+fn print(
+    context: &mut Context<'_>,
+    rows: Vec<InService<Decoded<LetterDetails>>>,
+) -> Result<ExitStatus> {
     context.adopt_server_clock();
     let status = context.status_of_list(rows.len() as u64);
     let mut writer = context.console.report(&KIND)?;
     for InService { service, row } in rows {
         let written = match row {
             Decoded::Read(details) => writer.row(&KIND, &InService::new(service, details)),
-            Decoded::Unreadable(odd) => writer.cells(placeholder(&KIND, &odd, &service, Vec::new())),
+            Decoded::Unreadable(odd) => {
+                writer.cells(placeholder(&KIND, &odd, &service, Vec::new()))
+            }
         };
         written.map_err(output_failure)?;
     }
-    writer.finish(None, &Summary::new()).map_err(output_failure)?;
+    writer
+        .finish(None, &Summary::new())
+        .map_err(output_failure)?;
     Ok(status)
 }
 
 /// Describes the campaign for a dead letter's error.
 fn campaign((cohort, probe): &(Cohort, bool)) -> Option<String> {
     let campaign = cohort.campaign.as_ref()?;
-    let probe = if *probe { "this is one of its probes; " } else { "" };
+    let probe = if *probe {
+        "this is one of its probes; "
+    } else {
+        ""
+    };
     Some(format!(
         "{}, by build {}: {probe}{}",
         campaign.verdict.name(),
@@ -254,7 +316,11 @@ fn campaign((cohort, probe): &(Cohort, bool)) -> Option<String> {
 }
 
 fn place(copy: &Copy) -> String {
-    let state = if copy.recovered { "recovered" } else { "unrecovered" };
+    let state = if copy.recovered {
+        "recovered"
+    } else {
+        "unrecovered"
+    };
     format!("{} ({state})", copy.schema)
 }
 

@@ -41,17 +41,23 @@ impl Sweep {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         if generation.is_empty() || contains_control(&generation) {
-            return Err(Error::usage("the generation is empty or contains control characters").hint(
-                format!(
-                    "specify a build tag; run {} to list them",
-                    command!("dlq histogram --by generation")
+            return Err(
+                Error::usage("the generation is empty or contains control characters").hint(
+                    format!(
+                        "specify a build tag; run {} to list them",
+                        command!("dlq histogram --by generation")
+                    ),
                 ),
-            ));
+            );
         }
         let author = Author::of(context, Action::Sweep, &self.change)?;
-        let selection = json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
+        let selection =
+            json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
-        let members = Members::Swept(Box::new(self.filter.filter(&context.settings)?), generation.clone());
+        let members = Members::Swept(
+            Box::new(self.filter.filter(&context.settings)?),
+            generation.clone(),
+        );
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang versions before October \
             2026 also drop the scope, event flag, flags, handler name, envelope type and partition; {} with the same \
@@ -63,6 +69,13 @@ impl Sweep {
             handover: Handover::new(self.handover, &context.settings),
             author,
         };
-        changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await
+        changes::run(
+            context,
+            &verb,
+            &Chosen::new(members, selection),
+            &self.change,
+            &self.bulk,
+        )
+        .await
     }
 }

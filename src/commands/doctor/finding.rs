@@ -32,7 +32,13 @@ pub struct Finding {
 
 impl Finding {
     pub fn new(status: Status, check: &'static str, text: impl Into<String>) -> Self {
-        Self { status, check, service: None, text: text.into(), remedies: Vec::new() }
+        Self {
+            status,
+            check,
+            service: None,
+            text: text.into(),
+            remedies: Vec::new(),
+        }
     }
 
     pub fn ok(check: &'static str, text: impl Into<String>) -> Self {
@@ -63,10 +69,10 @@ pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec
 
 fn failed(check: &'static str, error: &Error) -> Finding {
     let text = format!("could not be checked: {}", error.with_causes());
-    error
-        .hints()
-        .iter()
-        .fold(Finding::new(Status::Problem, check, text), |finding, hint| finding.remedy(hint))
+    error.hints().iter().fold(
+        Finding::new(Status::Problem, check, text),
+        |finding, hint| finding.remedy(hint),
+    )
 }
 
 pub static KIND: Kind<Finding> = Kind {
@@ -74,10 +80,12 @@ pub static KIND: Kind<Finding> = Kind {
     version: 1,
     doc: "One finding about the server, the session or a service",
     columns: &[
-        Column::new("status", "ok, note, warning or problem").shows(|finding| finding.status.name().into()),
+        Column::new("status", "ok, note, warning or problem")
+            .shows(|finding| finding.status.name().into()),
         Column::new("check", "stable name of the check").shows(|finding| finding.check.into()),
         Column::service().shows(|finding| finding.service.clone().into()),
-        Column::new("finding", "description of the finding").shows(|finding| finding.text.clone().into()),
+        Column::new("finding", "description of the finding")
+            .shows(|finding| finding.text.clone().into()),
         Column::new("remedies", "suggested fixes, as text or statements to run")
             .shows(|finding| finding.remedies.clone().into()),
     ],

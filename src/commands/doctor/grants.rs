@@ -14,8 +14,9 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
     let role = privileges::role(tx).await?;
     let needed = privileges::needed(tx, configured).await?;
     let purposes = Purpose::of_role(&needed);
-    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) =
-        needed.iter().partition(|one| purposes.iter().any(|purpose| purpose.covers(&one.verb)));
+    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) = needed
+        .iter()
+        .partition(|one| purposes.iter().any(|purpose| purpose.covers(&one.verb)));
     let lacking = verbs(needed.iter().filter(|one| !one.held));
     let allowed = &verbs(expected.iter().copied()) - &lacking;
 
@@ -25,17 +26,26 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
     }
     let incomplete = verbs(expected.iter().copied().filter(|one| !one.held));
     if !incomplete.is_empty() {
-        let finding =
-            Finding::new(Status::Warning, CHECK, format!("missing grants for: {}", list(&incomplete)));
+        let finding = Finding::new(
+            Status::Warning,
+            CHECK,
+            format!("missing grants for: {}", list(&incomplete)),
+        );
         findings.push(
-            privileges::missing(expected.into_iter(), &role).into_iter().fold(finding, Finding::remedy),
+            privileges::missing(expected.into_iter(), &role)
+                .into_iter()
+                .fold(finding, Finding::remedy),
         );
     }
     if !purposes.contains(&Purpose::Acting) && purposes.contains(&Purpose::Requesting) {
-        findings.push(Finding::ok(CHECK, "this role has no write access and submits changes to a runner"));
+        findings.push(Finding::ok(
+            CHECK,
+            "this role has no write access and submits changes to a runner",
+        ));
     } else if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
         let grants = command!("migrate grants --role NAME");
-        let text = format!("this role can't change messages; run {grants} to print the required grants");
+        let text =
+            format!("this role can't change messages; run {grants} to print the required grants");
         findings.push(Finding::ok(CHECK, text));
     }
     Ok(findings)

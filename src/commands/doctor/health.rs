@@ -11,17 +11,24 @@ use crate::store::service::streams;
 pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let service = tx.capabilities().service.clone();
     let around = streams::circumstances_and_health(tx).await?;
-    let idle = around.all_instances_idle().map(|problem| finding("instance-claims", problem, &service));
+    let idle = around
+        .all_instances_idle()
+        .map(|problem| finding("instance-claims", problem, &service));
     let mut findings = Vec::from_iter(idle);
     for topic in Topic::ALL {
-        let Some(symptoms) = health::symptoms(tx, topic, Extent::Quick, &around).await? else { continue };
+        let Some(symptoms) = health::symptoms(tx, topic, Extent::Quick, &around).await? else {
+            continue;
+        };
         let name = topic.name();
         if let Some(problem) = topic.diagnose(&symptoms, &around) {
             findings.push(finding(name, problem, &service));
         } else if symptoms.partial {
             let search_all = command!("check {name}").of(service.as_str());
-            let note =
-                Finding::new(Status::Note, name, format!("{} in the rows searched", topic.all_clear()));
+            let note = Finding::new(
+                Status::Note,
+                name,
+                format!("{} in the rows searched", topic.all_clear()),
+            );
             findings.push(note.remedy(format!("run {search_all} to search the whole table")));
         }
     }
@@ -29,7 +36,8 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
 }
 
 fn finding(check: &'static str, problem: Problem, service: &str) -> Finding {
-    let finding = Finding::new(Status::Problem, check, problem.description()).remedy(problem.remedy);
+    let finding =
+        Finding::new(Status::Problem, check, problem.description()).remedy(problem.remedy);
     match problem.command.as_str() {
         "doctor" => finding,
         command => finding.remedy(Command::new(command).of(service).line()),

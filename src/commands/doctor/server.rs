@@ -18,7 +18,10 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
     // Connect first, so that the time to connect is not mistaken for clock skew.
     context.store.read_bare(async |_| Ok(())).await?;
     let before = local_micros();
-    let server = context.store.read_bare(async |tx| doctor::server(tx).await).await;
+    let server = context
+        .store
+        .read_bare(async |tx| doctor::server(tx).await)
+        .await;
     let after = local_micros();
     let target = context.store.target();
     let mut findings = vec![Finding::ok(
@@ -41,7 +44,10 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
             ]
         }),
     )?);
-    let standby = context.store.read_bare(async |tx| super::visibility::standby(tx).await).await;
+    let standby = context
+        .store
+        .read_bare(async |tx| super::visibility::standby(tx).await)
+        .await;
     findings.extend(isolated("standby", standby)?);
     findings.extend(isolated("pooler", transport)?);
     Ok(findings)
@@ -96,7 +102,11 @@ fn version(server: &Server) -> Finding {
 
 fn encryption(server: &Server) -> String {
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    format!("encrypted: {}, {}", text(&server.tls_version), text(&server.tls_cipher))
+    format!(
+        "encrypted: {}, {}",
+        text(&server.tls_version),
+        text(&server.tls_cipher)
+    )
 }
 
 /// Reports on the encryption of whizbang's own connection.
@@ -105,7 +115,9 @@ fn tls(encrypted: bool, local: bool, how: &str) -> Finding {
         (true, _) => Finding::ok("tls", how),
         (false, true) => Finding::ok("tls", "not used (Unix socket)"),
         (false, false) => Finding::new(Status::Warning, "tls", "the connection is not encrypted")
-            .remedy("enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert"),
+            .remedy(
+                "enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert",
+            ),
     }
 }
 
@@ -135,8 +147,12 @@ fn access(server: &Server) -> Finding {
         )
         .remedy(remedy)
     } else if server.read_only {
-        Finding::new(Status::Note, "access", "default_transaction_read_only is on, so changes are refused")
-            .remedy(remedy)
+        Finding::new(
+            Status::Note,
+            "access",
+            "default_transaction_read_only is on, so changes are refused",
+        )
+        .remedy(remedy)
     } else {
         Finding::ok("access", "the server accepts changes")
     }
@@ -156,21 +172,35 @@ fn sessions(server: &Server) -> Finding {
 
 /// `server` was read at some moment between `before` and `after`, all in microseconds since 1970.
 fn clock(server: i64, before: i64, after: i64) -> Finding {
-    let micros = if server < before { before - server } else { (server - after).max(0) };
+    let micros = if server < before {
+        before - server
+    } else {
+        (server - after).max(0)
+    };
     let difference = Duration::from_micros(micros.unsigned_abs());
     if difference < CLOCK_TOLERANCE {
         return Finding::ok("clock", "the local and server clocks agree");
     }
     let (shown, which) = (
         humantime::format_duration(Duration::from_secs(difference.as_secs())),
-        if server < before { "behind" } else { "ahead of" },
+        if server < before {
+            "behind"
+        } else {
+            "ahead of"
+        },
     );
-    Finding::new(Status::Warning, "clock", format!("the server clock is {shown} {which} the local clock"))
-        .remedy("synchronize the clocks; rows and reports use the server's time")
+    Finding::new(
+        Status::Warning,
+        "clock",
+        format!("the server clock is {shown} {which} the local clock"),
+    )
+    .remedy("synchronize the clocks; rows and reports use the server's time")
 }
 
 fn local_micros() -> i64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let since_epoch = SystemTime::now()
+        .duration_since(UNIX_EPOCH)
+        .unwrap_or_default();
     i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX)
 }
 
@@ -182,9 +212,21 @@ mod tests {
 
     #[test]
     fn query_latency_does_not_count_as_clock_skew() {
-        assert_eq!(clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Ok);
-        assert_eq!(clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Ok);
-        assert_eq!(clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Warning);
-        assert_eq!(clock(40 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Warning);
+        assert_eq!(
+            clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            Status::Ok
+        );
+        assert_eq!(
+            clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            Status::Ok
+        );
+        assert_eq!(
+            clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            Status::Warning
+        );
+        assert_eq!(
+            clock(40 * SECOND, 100 * SECOND, 110 * SECOND).status,
+            Status::Warning
+        );
     }
 }

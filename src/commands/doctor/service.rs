@@ -28,31 +28,61 @@ const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
 pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Finding>> {
-    let Context { store, settings, .. } = context;
+    let Context {
+        store, settings, ..
+    } = context;
     let mut findings = Vec::new();
 
-    let found = store.read_of(service, async |tx| Ok(tx.capabilities().clone())).await;
-    let unknown = found.as_ref().map(|found| found.unknown.join(", ")).unwrap_or_default();
+    let found = store
+        .read_of(service, async |tx| Ok(tx.capabilities().clone()))
+        .await;
+    let unknown = found
+        .as_ref()
+        .map(|found| found.unknown.join(", "))
+        .unwrap_or_default();
     findings.extend(isolated("era", found.map(|found| vec![era(&found)]))?);
     if !unknown.is_empty() {
         let tried = store.try_out(service).await;
-        findings
-            .extend(isolated("unknown-schema", unknown_schema(&unknown, tried).map(|found| vec![found]))?);
+        findings.extend(isolated(
+            "unknown-schema",
+            unknown_schema(&unknown, tried).map(|found| vec![found]),
+        )?);
     }
-    let dead_letters = store.read_of(service, async |tx| Ok(tx.capabilities().dead_letters())).await;
+    let dead_letters = store
+        .read_of(service, async |tx| Ok(tx.capabilities().dead_letters()))
+        .await;
     let dead_letters = dead_letters.unwrap_or_default();
 
-    let found = store.read_of(service, async |tx| super::visibility::row_security(tx).await).await;
+    let found = store
+        .read_of(service, async |tx| {
+            super::visibility::row_security(tx).await
+        })
+        .await;
     findings.extend(isolated("row-security", found)?);
-    let found = store.read_of(service, async |tx| super::visibility::encoding(tx, SCAN_LIMIT).await).await;
+    let found = store
+        .read_of(service, async |tx| {
+            super::visibility::encoding(tx, SCAN_LIMIT).await
+        })
+        .await;
     findings.extend(isolated("encoding", found)?);
-    let found = store.read_of(service, async |tx| doctor::functions(tx).await).await;
-    findings.extend(isolated("functions", found.map(|found| functions(&found, dead_letters)))?);
-    let configured =
-        privileges::configured_sql(&settings.sagas.shown().value, &settings.invariants.shown().value);
-    let found = store.read_of(service, async |tx| grants::check(tx, &configured).await).await;
+    let found = store
+        .read_of(service, async |tx| doctor::functions(tx).await)
+        .await;
+    findings.extend(isolated(
+        "functions",
+        found.map(|found| functions(&found, dead_letters)),
+    )?);
+    let configured = privileges::configured_sql(
+        &settings.sagas.shown().value,
+        &settings.invariants.shown().value,
+    );
+    let found = store
+        .read_of(service, async |tx| grants::check(tx, &configured).await)
+        .await;
     findings.extend(isolated("privileges", found)?);
-    let found = store.read_of(service, async |tx| doctor::indexes(tx).await).await;
+    let found = store
+        .read_of(service, async |tx| doctor::indexes(tx).await)
+        .await;
     findings.extend(isolated("indexes", found.map(|found| indexes(&found)))?);
     let found = store
         .read_of(service, async |tx| {
@@ -72,23 +102,46 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         })
         .await;
     findings.extend(isolated("inbox-claims", found)?);
-    let found = store.read_of(service, async |tx| instances::list(tx).await).await;
-    findings.extend(isolated("instances", found.map(|found| vec![live(&found, store.is_on_standby())]))?);
-    let found = store.read_of(service, async |tx| super::health::check(tx).await).await;
+    let found = store
+        .read_of(service, async |tx| instances::list(tx).await)
+        .await;
+    findings.extend(isolated(
+        "instances",
+        found.map(|found| vec![live(&found, store.is_on_standby())]),
+    )?);
+    let found = store
+        .read_of(service, async |tx| super::health::check(tx).await)
+        .await;
     findings.extend(isolated("health", found)?);
     let found = store.read_of(service, async |tx| runner(tx).await).await;
     findings.extend(isolated("runner", found)?);
-    let found = store.read_of(service, async |tx| doctor::twins(tx).await).await;
+    let found = store
+        .read_of(service, async |tx| doctor::twins(tx).await)
+        .await;
     findings.extend(isolated(
         "twin-dead-letters",
         found.map(|found| found.as_ref().map(twins).into_iter().collect()),
     )?);
-    let found = store.read_of(service, async |tx| purged_streams(tx).await).await;
+    let found = store
+        .read_of(service, async |tx| purged_streams(tx).await)
+        .await;
     findings.extend(isolated("purged-streams", found)?);
-    let found = store.read_of(service, async |tx| doctor::unplaced_outbox_rows(tx).await).await;
-    findings.extend(isolated("outbox-position", found.map(|found| found.iter().map(unplaced).collect()))?);
-    let found = store.read_of(service, async |tx| doctor::stateless_inbox_rows(tx).await).await;
-    let stateless = |found: Option<OddRows>| found.iter().map(|found| stateless(found, service)).collect();
+    let found = store
+        .read_of(service, async |tx| doctor::unplaced_outbox_rows(tx).await)
+        .await;
+    findings.extend(isolated(
+        "outbox-position",
+        found.map(|found| found.iter().map(unplaced).collect()),
+    )?);
+    let found = store
+        .read_of(service, async |tx| doctor::stateless_inbox_rows(tx).await)
+        .await;
+    let stateless = |found: Option<OddRows>| {
+        found
+            .iter()
+            .map(|found| stateless(found, service))
+            .collect()
+    };
     findings.extend(isolated("inbox-state", found.map(stateless))?);
     Ok(findings)
 }
@@ -101,18 +154,26 @@ async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
             .remedy("start the runner; until then, requesters can't make changes".to_owned()),
         _ => Finding::ok("runner", runners.sentence(tx.now())),
     };
-    Ok(Vec::from_iter((runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding)))
+    Ok(Vec::from_iter(
+        (runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding),
+    ))
 }
 
 fn era(capabilities: &Capabilities) -> Finding {
     let era = capabilities.era();
-    let dead_letters = match (capabilities.dead_letters(), capabilities.dead_letters_in_public) {
+    let dead_letters = match (
+        capabilities.dead_letters(),
+        capabilities.dead_letters_in_public,
+    ) {
         (false, _) => "no dead-letter support",
         (true, true) => "dead letters in public, shared by all services",
         (true, false) => "dead letters in the service's schema",
     };
-    let inbox =
-        if capabilities.split_inbox() { "inbox split across two tables" } else { "inbox in one table" };
+    let inbox = if capabilities.split_inbox() {
+        "inbox split across two tables"
+    } else {
+        "inbox in one table"
+    };
     let text = format!("era {era}: {dead_letters}, {inbox}");
     if capabilities.dead_letters() {
         return Finding::ok("era", text);
@@ -131,12 +192,16 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
         )
     };
     let finding = match tried {
-        Ok(None) => finding(Status::Warning, "the service's functions still work as expected"),
+        Ok(None) => finding(
+            Status::Warning,
+            "the service's functions still work as expected",
+        ),
         Ok(Some(wrong)) => finding(Status::Problem, &format!("in a test run, {wrong}"))
             .remedy("changes are refused unless you use `--allow-unknown-schema`"),
-        Err(error) if error.status() == ExitStatus::Forbidden => {
-            finding(Status::Warning, "a read-only session can't test the service's functions")
-        }
+        Err(error) if error.status() == ExitStatus::Forbidden => finding(
+            Status::Warning,
+            "a read-only session can't test the service's functions",
+        ),
         Err(error) => return Err(error),
     };
     Ok(finding.remedy("a newer version of whizbang may support this schema"))
@@ -144,8 +209,14 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
 
 fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let here: BTreeSet<&str> = functions.iter().map(|function| function.name.as_str()).collect();
-    let missing: Vec<&str> = REQUIRED.into_iter().filter(|name| !here.contains(name)).collect();
+    let here: BTreeSet<&str> = functions
+        .iter()
+        .map(|function| function.name.as_str())
+        .collect();
+    let missing: Vec<&str> = REQUIRED
+        .into_iter()
+        .filter(|name| !here.contains(name))
+        .collect();
     if dead_letters && !missing.is_empty() {
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
@@ -153,10 +224,15 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
                 .remedy("start the service once to create its functions"),
         );
     }
-    for function in functions.iter().filter(|function| function.overloads.len() > 1) {
+    for function in functions
+        .iter()
+        .filter(|function| function.overloads.len() > 1)
+    {
         let Function { name, overloads } = function;
-        let text =
-            format!("{name} has {} overloads but should have only one, so calls may fail", overloads.len());
+        let text = format!(
+            "{name} has {} overloads but should have only one, so calls may fail",
+            overloads.len()
+        );
         let finding = Finding::new(Status::Problem, "functions", text)
             .remedy("drop the overloads that the service's library doesn't define:");
         findings.push(overloads.iter().fold(finding, |finding, arguments| {
@@ -164,7 +240,10 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
         }));
     }
     if findings.is_empty() {
-        findings.push(Finding::ok("functions", "the service's functions are present, with no duplicates"));
+        findings.push(Finding::ok(
+            "functions",
+            "the service's functions are present, with no duplicates",
+        ));
     }
     findings
 }
@@ -194,7 +273,9 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
 
 /// Whether the name is that of a copy which `REINDEX CONCURRENTLY` makes, such as `idx_ccnew` or `idx_ccold1`.
 fn is_reindex_leftover(name: &str) -> bool {
-    let name = name.trim_end_matches('"').trim_end_matches(|c: char| c.is_ascii_digit());
+    let name = name
+        .trim_end_matches('"')
+        .trim_end_matches(|c: char| c.is_ascii_digit());
     name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
@@ -202,8 +283,9 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
     let live = instances.iter().filter(|instance| instance.live).count();
     let gone = instances.len() - live;
     if standby && gone > 0 {
-        let text =
-            format!("{live} live, {gone} unknown: a standby can't see the primary's sessions and locks");
+        let text = format!(
+            "{live} live, {gone} unknown: a standby can't see the primary's sessions and locks"
+        );
         return Finding::new(Status::Note, "instances", text).remedy("connect to the primary");
     }
     let text = format!("{live} live, {gone} gone");
@@ -217,9 +299,15 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
 }
 
 fn twins(twins: &Twins) -> Finding {
-    let Twins { twins, unrecovered_in_public } = twins;
+    let Twins {
+        twins,
+        unrecovered_in_public,
+    } = twins;
     if *twins == 0 {
-        return Finding::ok("twin-dead-letters", "no dead letters are duplicated in the public schema");
+        return Finding::ok(
+            "twin-dead-letters",
+            "no dead letters are duplicated in the public schema",
+        );
     }
     let text = format!(
         "{} duplicated in the public schema ({unrecovered_in_public} unrecovered there)",
@@ -227,7 +315,9 @@ fn twins(twins: &Twins) -> Finding {
     );
     Finding::new(Status::Warning, "twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
-        .remedy("ask the service's team to delete the copies in public once all services have migrated")
+        .remedy(
+            "ask the service's team to delete the copies in public once all services have migrated",
+        )
 }
 
 /// Reports what is left of streams that the service has purged.
@@ -238,13 +328,28 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     }
     let left = erasure::leftovers(tx, None).await?;
     if left.is_empty() {
-        return Ok(vec![Finding::ok(CHECK, "no data remains from purged streams")]);
+        return Ok(vec![Finding::ok(
+            CHECK,
+            "no data remains from purged streams",
+        )]);
     }
     let text = format!(
         "{} {} and {} in the audit log",
-        counted(left.len(), "purged stream still has", "purged streams still have"),
-        counted(left.iter().map(|left| left.dead_letters).sum::<i64>(), "dead letter", "dead letters"),
-        counted(left.iter().map(|left| left.saved_rows).sum::<i64>(), "saved row", "saved rows"),
+        counted(
+            left.len(),
+            "purged stream still has",
+            "purged streams still have"
+        ),
+        counted(
+            left.iter().map(|left| left.dead_letters).sum::<i64>(),
+            "dead letter",
+            "dead letters"
+        ),
+        counted(
+            left.iter().map(|left| left.saved_rows).sum::<i64>(),
+            "saved row",
+            "saved rows"
+        ),
     );
     let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
     let finding = Finding::new(Status::Warning, CHECK, text)
@@ -284,11 +389,21 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
     let mut findings = Vec::new();
     if around.split_inbox {
         let fine = "no message is blocking the rest of the inbox";
-        findings.push(found("inbox-claims", Status::Problem, around.starved(Some(&has.service)), fine));
+        findings.push(found(
+            "inbox-claims",
+            Status::Problem,
+            around.starved(Some(&has.service)),
+            fine,
+        ));
     }
     if has.column("wh_outbox", "sequence_hold_until") {
         let fine = "no outbox message is waiting for its event's commit sequence";
-        findings.push(found("outbox-sequence", Status::Warning, around.unstamped(), fine));
+        findings.push(found(
+            "outbox-sequence",
+            Status::Warning,
+            around.unstamped(),
+            fine,
+        ));
     }
     if has.column("wh_outbox", "coalesce_group") {
         let fine = "no outbox message is overdue for grouping";
@@ -299,9 +414,18 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
     }
     if !around.partitions.is_empty() {
         let fine = "every partition has a live owner";
-        findings.push(found("partition-owners", Status::Problem, around.without_owner(), fine));
+        findings.push(found(
+            "partition-owners",
+            Status::Problem,
+            around.without_owner(),
+            fine,
+        ));
     }
-    findings.extend(around.overdue().map(|why| Finding::new(Status::Problem, "partition-owners", why)));
+    findings.extend(
+        around
+            .overdue()
+            .map(|why| Finding::new(Status::Problem, "partition-owners", why)),
+    );
     findings
 }
 
@@ -311,15 +435,27 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
     let rows = match count {
-        0 => return Finding::ok("inbox-state", "every inbox message has a row in wh_inbox_state"),
+        0 => {
+            return Finding::ok(
+                "inbox-state",
+                "every inbox message has a row in wh_inbox_state",
+            );
+        }
         1 => "1 inbox message has".to_owned(),
         count => format!("{count} inbox messages have"),
     };
-    let which = if *count > ids.len() as i64 { "starting with" } else { "namely" };
+    let which = if *count > ids.len() as i64 {
+        "starting with"
+    } else {
+        "namely"
+    };
     Finding::new(
         Status::Problem,
         "inbox-state",
-        format!("{rows} no row in wh_inbox_state and can never run, {which} {}", ids.join(", ")),
+        format!(
+            "{rows} no row in wh_inbox_state and can never run, {which} {}",
+            ids.join(", ")
+        ),
     )
     .remedy("create the missing rows so that the messages can run:")
     .remedy(command!("retry {}", ids.join(" ")).of(service).line())

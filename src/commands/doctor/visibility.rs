@@ -8,10 +8,18 @@ use crate::store::ReadTx;
 use crate::store::service::visibility;
 
 pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
-    let Some(standby) = visibility::standby(tx).await? else { return Ok(Vec::new()) };
-    let status = if standby.is_current() { Status::Note } else { Status::Warning };
+    let Some(standby) = visibility::standby(tx).await? else {
+        return Ok(Vec::new());
+    };
+    let status = if standby.is_current() {
+        Status::Note
+    } else {
+        Status::Warning
+    };
     let finding = Finding::new(status, "standby", standby.to_string());
-    Ok(vec![finding.remedy("connect to the primary for current results")])
+    Ok(vec![
+        finding.remedy("connect to the primary for current results"),
+    ])
 }
 
 pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
@@ -19,7 +27,10 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     if tables.is_empty() {
         return Ok(Vec::new());
     }
-    let text = format!("row-level security limits what this role can see in {}", tables.join(", "));
+    let text = format!(
+        "row-level security limits what this role can see in {}",
+        tables.join(", ")
+    );
     if tx.capabilities().partial_view {
         return Ok(vec![Finding::new(Status::Note, "row-security", text)]);
     }
@@ -44,7 +55,11 @@ pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Findin
             format!("{text}; could not check the rows for invalid text"),
         ),
         Some(rows) if rows.is_empty() => Finding::new(Status::Note, "encoding", text),
-        Some(rows) => Finding::new(Status::Warning, "encoding", format!("{text}, as in {}", rows.join(", ")))
-            .remedy("correct the text of these rows before you export or change them"),
+        Some(rows) => Finding::new(
+            Status::Warning,
+            "encoding",
+            format!("{text}, as in {}", rows.join(", ")),
+        )
+        .remedy("correct the text of these rows before you export or change them"),
     }])
 }

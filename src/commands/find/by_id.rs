@@ -14,8 +14,15 @@ use crate::store::{Decoded, ReadTx};
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
     if tx.capabilities().dead_letters() {
-        let named = dead_letters::named(tx, &[id]).await?.remove(&id).unwrap_or_default();
-        let ids: Vec<Uuid> = named.found.iter().map(|found| found.letter.dead_letter_id).collect();
+        let named = dead_letters::named(tx, &[id])
+            .await?
+            .remove(&id)
+            .unwrap_or_default();
+        let ids: Vec<Uuid> = named
+            .found
+            .iter()
+            .map(|found| found.letter.dead_letter_id)
+            .collect();
         let mut tenants = tenants::of(tx, &ids).await?;
         let hits = named.found.iter().map(|found| {
             let letter = &found.letter;
@@ -25,14 +32,20 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
                 Some(&letter.message_type),
                 letter.dead_lettered_at,
             );
-            Hit { tenant: tenants.remove(&letter.dead_letter_id), ..hit }
+            Hit {
+                tenant: tenants.remove(&letter.dead_letter_id),
+                ..hit
+            }
         });
         groups.extend(group::of_hits(tx, Place::DeadLetters, hits.collect()).await?);
     }
     for (key, row) in work_rows::by_id(tx, &[id]).await? {
         let hit = match row {
             Decoded::Read(row) => {
-                let kind = row.message_type.as_deref().or(row.perspective_name.as_deref());
+                let kind = row
+                    .message_type
+                    .as_deref()
+                    .or(row.perspective_name.as_deref());
                 Hit {
                     tenant: tenants::of_work_row(tx, id).await?,
                     ..Hit::by_id(id, row.stream_id, kind, row.created_at)
@@ -49,7 +62,9 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
             let commands = other.commands(id).into_iter();
-            let mut next: Vec<String> = commands.map(|command| command.of(service.as_str()).line()).collect();
+            let mut next: Vec<String> = commands
+                .map(|command| command.of(service.as_str()).line())
+                .collect();
             if next.is_empty() {
                 next.push(other.sentence(id, &service));
             }

@@ -64,10 +64,13 @@ pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Resul
             Some(found) => MatchedField::At(found.clone()),
             None => MatchedField::Error,
         };
-        let index = groups.iter().position(|(known, _)| *known == inside).unwrap_or_else(|| {
-            groups.push((inside.clone(), Group::new(GroupKind::Rows(place, inside))));
-            groups.len() - 1
-        });
+        let index = groups
+            .iter()
+            .position(|(known, _)| *known == inside)
+            .unwrap_or_else(|| {
+                groups.push((inside.clone(), Group::new(GroupKind::Rows(place, inside))));
+                groups.len() - 1
+            });
         let group = &mut groups[index].1;
         let (standing, tries) = standings.get(&hit.id).copied().unwrap_or(("stored", None));
         group.worst = group.worst.max(tries.map(|tries| (tries, hit.id)));
@@ -90,12 +93,25 @@ async fn standings(
     if place == Place::DeadLetters {
         let recovery = tx.capabilities().recovery();
         let named = dead_letters::named(tx, &ids).await?;
-        let letters: Vec<_> =
-            named.into_values().flat_map(|named| named.found).map(|found| found.letter).collect();
+        let letters: Vec<_> = named
+            .into_values()
+            .flat_map(|named| named.found)
+            .map(|found| found.letter)
+            .collect();
         let never_ran = dead_letters::never_ran(tx, &letters).await?;
         let standings = letters.iter().map(|letter| {
             let id = letter.dead_letter_id;
-            (id, (if never_ran.contains(&id) { "never ran" } else { letter.next(recovery).shown() }, None))
+            (
+                id,
+                (
+                    if never_ran.contains(&id) {
+                        "never ran"
+                    } else {
+                        letter.next(recovery).shown()
+                    },
+                    None,
+                ),
+            )
         });
         return Ok(standings.collect());
     }
@@ -105,8 +121,12 @@ async fn standings(
     Ok(of_place
         .filter_map(|(key, row)| match row {
             Decoded::Read(row) => {
-                let fails = row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
-                Some((key.message_id, (row.state(now).name(), fails.then(|| row.tries()))))
+                let fails =
+                    row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
+                Some((
+                    key.message_id,
+                    (row.state(now).name(), fails.then(|| row.tries())),
+                ))
             }
             Decoded::Unreadable(_) => None,
         })
@@ -128,12 +148,20 @@ impl Group {
 
     /// A group for an id that names something other than a row.
     pub fn of_other(id: Uuid, name: &'static str, next: Vec<String>) -> Self {
-        Self::new(GroupKind::Other { id: Some(id), name, next })
+        Self::new(GroupKind::Other {
+            id: Some(id),
+            name,
+            next,
+        })
     }
 
     pub fn of_saga(kind: &str, saga: &str) -> Self {
         let show = command!("saga show {} --saga {}", quote(saga), quote(kind));
-        Self::new(GroupKind::Other { id: None, name: "saga", next: vec![show.line()] })
+        Self::new(GroupKind::Other {
+            id: None,
+            name: "saga",
+            next: vec![show.line()],
+        })
     }
 
     pub fn table(&self) -> Option<WorkTable> {
@@ -145,7 +173,10 @@ impl Group {
 
     /// The streams in which its messages wait.
     pub fn streams(&self) -> impl Iterator<Item = Uuid> {
-        self.hits.iter().filter(|_| self.table().is_some()).filter_map(|hit| hit.stream_id)
+        self.hits
+            .iter()
+            .filter(|_| self.table().is_some())
+            .filter_map(|hit| hit.stream_id)
     }
 
     /// The failing message that was tried most often.
@@ -177,7 +208,11 @@ impl Group {
     /// Stores what a replay would do with the group's dead letters.
     pub fn judge(&mut self, outlooks: &BTreeMap<Uuid, Outlook>) {
         let letters = self.letters(usize::MAX);
-        self.replays = letters.iter().filter_map(|letter| outlooks.get(letter)).cloned().collect();
+        self.replays = letters
+            .iter()
+            .filter_map(|letter| outlooks.get(letter))
+            .cloned()
+            .collect();
     }
 
     /// Merges `other` into this group if table and field are the same. Otherwise hands it back.
@@ -236,8 +271,11 @@ impl Group {
 
     /// `held`, or `held 3, given up 1` with the most frequent state first.
     pub fn standing(&self) -> Option<String> {
-        let mut standings: Vec<(&str, usize)> =
-            self.standings.iter().map(|(name, count)| (*name, *count)).collect();
+        let mut standings: Vec<(&str, usize)> = self
+            .standings
+            .iter()
+            .map(|(name, count)| (*name, *count))
+            .collect();
         standings.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         match standings[..] {
             [] => None,
@@ -253,13 +291,22 @@ impl Group {
     }
 
     pub fn tenants(&self) -> Vec<String> {
-        self.hits.iter().filter_map(|hit| hit.tenant.clone()).collect::<BTreeSet<_>>().into_iter().collect()
+        self.hits
+            .iter()
+            .filter_map(|hit| hit.tenant.clone())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect()
     }
 
     /// `OrderPlaced, tenant acme: held (matched payload.orderNumber)`.
     pub fn summary(&self) -> Option<String> {
-        let types: BTreeSet<&str> =
-            self.hits.iter().filter_map(|hit| hit.message_type.as_deref()).map(short_type).collect();
+        let types: BTreeSet<&str> = self
+            .hits
+            .iter()
+            .filter_map(|hit| hit.message_type.as_deref())
+            .map(short_type)
+            .collect();
         let types = match Vec::from_iter(types).as_slice() {
             [] => "unknown type".to_owned(),
             few @ ([_] | [_, _]) => few.join(" and "),
@@ -270,13 +317,22 @@ impl Group {
             [tenant] => format!(", tenant {tenant}"),
             many => format!(", {} tenants", many.len()),
         };
-        let status = self.standing()?.replace(Next::Service(None).shown(), "to be retried");
-        Some(format!("{types}{tenants}: {status} (matched {})", self.found_in()))
+        let status = self
+            .standing()?
+            .replace(Next::Service(None).shown(), "to be retried");
+        Some(format!(
+            "{types}{tenants}: {status} (matched {})",
+            self.found_in()
+        ))
     }
 
     /// What a replay of all these dead letters would do.
     fn replay(&self) -> Option<String> {
-        let back = self.replays.iter().filter(|replay| replay.replayable).count();
+        let back = self
+            .replays
+            .iter()
+            .filter(|replay| replay.replayable)
+            .count();
         match &self.replays[..] {
             [] => None,
             [one] => Some(one.sentence()),
@@ -286,7 +342,9 @@ impl Group {
                 first.why,
                 first.remedy()
             )),
-            _ => Some(format!("a replay would requeue {back} of them and explain why it skips the rest")),
+            _ => Some(format!(
+                "a replay would requeue {back} of them and explain why it skips the rest"
+            )),
         }
     }
 
@@ -297,7 +355,9 @@ impl Group {
             GroupKind::Other { next, .. } => return next.clone(),
             GroupKind::Rows(place, inside) => (*place, inside),
         };
-        let Some(newest) = self.hits.first() else { return Vec::new() };
+        let Some(newest) = self.hits.first() else {
+            return Vec::new();
+        };
         let id = self.failing().unwrap_or(newest).id;
         if !self.advice.is_empty() {
             return self.advice.clone();
@@ -307,8 +367,12 @@ impl Group {
         match (place, filter) {
             (Place::DeadLetters, filter) => {
                 let ids = || {
-                    let ids: Vec<String> =
-                        self.hits.iter().take(MAX_NAMED_IDS).map(|hit| hit.id.to_string()).collect();
+                    let ids: Vec<String> = self
+                        .hits
+                        .iter()
+                        .take(MAX_NAMED_IDS)
+                        .map(|hit| hit.id.to_string())
+                        .collect();
                     ids.join(" ")
                 };
                 next.push(of(match &filter {
@@ -327,9 +391,11 @@ impl Group {
                 }
             }
             (Place::Events, _) => {
-                let stream = newest
-                    .stream_id
-                    .filter(|_| self.hits.iter().all(|hit| hit.stream_id == newest.stream_id));
+                let stream = newest.stream_id.filter(|_| {
+                    self.hits
+                        .iter()
+                        .all(|hit| hit.stream_id == newest.stream_id)
+                });
                 next.push(of(match stream.filter(|_| self.hits.len() > 1) {
                     Some(stream) => command!("stream show {stream}"),
                     None => command!("message show {id}"),
@@ -337,7 +403,9 @@ impl Group {
             }
             (_, filter) => {
                 next.push(of(command!("stream blocked {id}")));
-                next.extend(filter.map(|filter| of(command!("poison list --min-attempts 0 {filter}"))));
+                next.extend(
+                    filter.map(|filter| of(command!("poison list --min-attempts 0 {filter}"))),
+                );
             }
         }
         next
@@ -346,7 +414,11 @@ impl Group {
     /// The flags that select exactly the rows of the group, if there are any.
     fn filter(&self, inside: &MatchedField, sought: &Search) -> Option<String> {
         let text = sought.phrase.text();
-        let as_typed = |hit: &Hit| hit.error.as_deref().is_some_and(|error| error.contains(text));
+        let as_typed = |hit: &Hit| {
+            hit.error
+                .as_deref()
+                .is_some_and(|error| error.contains(text))
+        };
         let condition = match inside {
             _ if self.hits.iter().any(|hit| hit.scattered) => return None,
             MatchedField::Id => return None,
@@ -357,7 +429,10 @@ impl Group {
                 format!("--error-contains {}", quote(text))
             }
             MatchedField::Error => {
-                format!("--error-matches {}", quote(&format!("(?i){}", sought.phrase.pattern())))
+                format!(
+                    "--error-matches {}",
+                    quote(&format!("(?i){}", sought.phrase.pattern()))
+                )
             }
         };
         Some(condition + &tenant_flag(sought))
@@ -366,5 +441,9 @@ impl Group {
 
 /// The `--tenant` flag of a search, with a leading space.
 pub fn tenant_flag(search: &Search) -> String {
-    search.tenant.as_ref().map(|tenant| format!(" --tenant {}", quote(tenant))).unwrap_or_default()
+    search
+        .tenant
+        .as_ref()
+        .map(|tenant| format!(" --tenant {}", quote(tenant)))
+        .unwrap_or_default()
 }

@@ -42,7 +42,9 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
         let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
         for lane in blocked.lanes {
             let (table, stream) = (&lane.place.table, &lane.place.stream);
-            let Some(table) = WorkTable::from_wh_name(table) else { continue };
+            let Some(table) = WorkTable::from_wh_name(table) else {
+                continue;
+            };
             let others = lane.followers.is_some_and(|waiting| waiting > 0);
             *in_the_way.entry((*stream, table)).or_default() |= others;
         }
@@ -61,7 +63,9 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     for (stream, table, others, advice) in context.store.read_of(service, read).await? {
         explained.insert((Some(stream), table));
         let of_stream = |group: &Group| group.streams().any(|one| one == stream);
-        let same = groups.iter().position(|group| group.table() == Some(table) && of_stream(group));
+        let same = groups
+            .iter()
+            .position(|group| group.table() == Some(table) && of_stream(group));
         if let Some(group) = same.or_else(|| groups.iter().position(of_stream)) {
             groups[group].add_advice(advice, others);
         }
@@ -69,7 +73,9 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     // A message may fail indefinitely in a stream that does not count as stuck.
     let failing = groups.iter_mut().filter_map(|group| {
         let (hit, table) = (group.failing()?, group.table()?);
-        explained.insert((hit.stream_id, table)).then_some((hit.id, table, group))
+        explained
+            .insert((hit.stream_id, table))
+            .then_some((hit.id, table, group))
     });
     for (id, table, group) in failing.take(EXPLAINED) {
         let read = async |tx: &mut ReadTx<'_>| {

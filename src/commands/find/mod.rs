@@ -107,7 +107,9 @@ impl Find {
         })?;
         let begun = Clock::now();
         // A limit that would overflow the clock is replaced by one day.
-        let end = begun.checked_add(self.within).unwrap_or(begun + Duration::from_secs(86_400));
+        let end = begun
+            .checked_add(self.within)
+            .unwrap_or(begun + Duration::from_secs(86_400));
         let named = match context.store.scope() {
             Scope::Only => Some(1),
             Scope::Named(schemas) => Some(schemas.len()),
@@ -119,20 +121,27 @@ impl Find {
             .read_each(async |tx| {
                 let services = named.unwrap_or(tx.capabilities().services.len());
                 let left = end.saturating_duration_since(Clock::now());
-                let share = left / u32::try_from(services.saturating_sub(done)).unwrap_or(1).max(1);
+                let share = left
+                    / u32::try_from(services.saturating_sub(done))
+                        .unwrap_or(1)
+                        .max(1);
                 done += 1;
                 // Era B: every service of the database reads the same table.
                 let first = homes.insert(tx.capabilities().dead_letter_home().to_owned());
-                self.search_service(tx, &sought, Clock::now() + share, first).await
+                self.search_service(tx, &sought, Clock::now() + share, first)
+                    .await
             })
             .await?;
         context.adopt_server_clock();
-        for ServiceResults { service, groups, .. } in &mut results {
+        for ServiceResults {
+            service, groups, ..
+        } in &mut results
+        {
             // The hits matter more than the advice, so a failure here is only a note.
             if let Err(error) = in_the_way::advise(context, service, groups).await {
-                context
-                    .console
-                    .note(&format!("could not determine what is blocking these messages: {error}"));
+                context.console.note(&format!(
+                    "could not determine what is blocking these messages: {error}"
+                ));
             }
             // Advice that frees several messages comes first.
             groups.sort_by_key(|group| !group.holds_up_others());
@@ -150,12 +159,19 @@ impl Find {
         first: bool,
     ) -> Result<ServiceResults> {
         let service = tx.capabilities().service.clone();
-        let mut results = ServiceResults { service, groups: Vec::new(), searched: Vec::new() };
+        let mut results = ServiceResults {
+            service,
+            groups: Vec::new(),
+            searched: Vec::new(),
+        };
         if let Some(id) = sought.phrase.id().filter(|_| self.places.is_empty()) {
             results.groups = by_id::find(tx, id).await?;
-            results
-                .groups
-                .retain(|group| group.hits().iter().all(|hit| sought.admits_tenant(hit.tenant.as_deref())));
+            results.groups.retain(|group| {
+                group
+                    .hits()
+                    .iter()
+                    .all(|hit| sought.admits_tenant(hit.tenant.as_deref()))
+            });
             // An index hit is the answer. A text search would only add the many messages that mention the id.
             if !results.groups.is_empty() {
                 return Ok(results);
@@ -169,11 +185,18 @@ impl Find {
             // A large table must not use up the time of those after it.
             let now = Clock::now();
             let left = end.saturating_duration_since(now);
-            let until = if Some(&place) == Place::ALL.last() { end } else { now + left / 2 };
+            let until = if Some(&place) == Place::ALL.last() {
+                end
+            } else {
+                now + left / 2
+            };
             let mut searched = search(tx, place, sought, until).await?;
             let hits = std::mem::take(&mut searched.hits);
             for group in group::of_hits(tx, place, hits).await? {
-                let unmerged = results.groups.iter_mut().try_fold(group, |group, known| known.join(group));
+                let unmerged = results
+                    .groups
+                    .iter_mut()
+                    .try_fold(group, |group, known| known.join(group));
                 results.groups.extend(unmerged);
             }
             results.searched.push((place, searched));
@@ -185,11 +208,18 @@ impl Find {
     async fn judge(&self, context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
         let letters = results.iter().flat_map(|results| {
             let of = |group: &Group| group.letters(MAX_JUDGED);
-            results.groups.iter().flat_map(of).map(|letter| (results.service.clone(), letter))
+            results
+                .groups
+                .iter()
+                .flat_map(of)
+                .map(|letter| (results.service.clone(), letter))
         });
         let letters: Vec<_> = letters.collect();
         let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
-        results.iter_mut().flat_map(|results| &mut results.groups).for_each(|group| group.judge(&outlooks));
+        results
+            .iter_mut()
+            .flat_map(|results| &mut results.groups)
+            .for_each(|group| group.judge(&outlooks));
         Ok(())
     }
 
@@ -204,13 +234,18 @@ impl Find {
         if context.settings.library_sagas.value && parse_uuid(sought.phrase.text()).is_ok() {
             let library = context
                 .store
-                .read(async |tx| library::definitions(tx, &definitions, Some(library::QUICK)).await?)
+                .read(async |tx| {
+                    library::definitions(tx, &definitions, Some(library::QUICK)).await?
+                })
                 .await;
             definitions.extend(library.unwrap_or_default().definitions);
         }
         for definition in definitions {
             let ids = [sought.phrase.text().to_owned()];
-            let sagas = context.store.read(async |tx| sagas::find(tx, &definition, &ids).await).await;
+            let sagas = context
+                .store
+                .read(async |tx| sagas::find(tx, &definition, &ids).await)
+                .await;
             let sagas = sagas.unwrap_or_default().into_iter();
             found.extend(sagas.map(|saga| Group::of_saga(&definition.name, &saga.saga_id)));
         }
@@ -233,18 +268,30 @@ impl Find {
             .collect();
         let summary = Summary::from_iter([
             ("text".to_owned(), json!(sought.phrase.text())),
-            ("within".to_owned(), json!(humantime::format_duration(self.within).to_string())),
+            (
+                "within".to_owned(),
+                json!(humantime::format_duration(self.within).to_string()),
+            ),
             ("searched".to_owned(), Value::Array(searched)),
         ]);
         let extents = extents(&results);
         let line = |service: &str, group: Group| {
-            InService::new(service, SearchLine { group, sought: sought.clone() })
+            InService::new(
+                service,
+                SearchLine {
+                    group,
+                    sought: sought.clone(),
+                },
+            )
         };
         let rows: Vec<_> = results
             .into_iter()
             .flat_map(|results| {
                 let service = results.service;
-                results.groups.into_iter().map(move |group| line(&service, group))
+                results
+                    .groups
+                    .into_iter()
+                    .map(move |group| line(&service, group))
             })
             .chain(sagas.into_iter().map(|group| line("", group)))
             .collect();
@@ -264,7 +311,10 @@ impl Find {
             let (text, tenant) = (text.join(" "), group::tenant_flag(sought));
             let again = command!("find {text}{tenant} --in {place_name} --within {within}");
             context.console.note(&match extent.enough {
-                true => format!("more than {ENOUGH} {} match; only the newest are counted", place.rows()),
+                true => format!(
+                    "more than {ENOUGH} {} match; only the newest are counted",
+                    place.rows()
+                ),
                 false => format!(
                     "could not search all {} within {}; to search longer: {}",
                     place.rows(),
@@ -295,14 +345,24 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
     let mut extents: Vec<Extent> = Vec::new();
     for (place, searched) in results.iter().flat_map(|results| &results.searched) {
         let place = SearchArea::of(*place);
-        let &SearchOutcome { rows, complete, enough, .. } = searched;
+        let &SearchOutcome {
+            rows,
+            complete,
+            enough,
+            ..
+        } = searched;
         match extents.iter_mut().find(|extent| extent.place == place) {
             Some(extent) => {
                 extent.rows += rows;
                 extent.complete &= complete;
                 extent.enough |= enough;
             }
-            None => extents.push(Extent { place, rows, complete, enough }),
+            None => extents.push(Extent {
+                place,
+                rows,
+                complete,
+                enough,
+            }),
         }
     }
     extents
@@ -310,8 +370,10 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
 
 /// Says what was searched, such as `Searched 40 dead letters and 12 events`.
 fn describe_extents(extents: &[Extent]) -> String {
-    let seen: Vec<String> =
-        extents.iter().map(|extent| counted(extent.rows, extent.place.row(), extent.place.rows())).collect();
+    let seen: Vec<String> = extents
+        .iter()
+        .map(|extent| counted(extent.rows, extent.place.row(), extent.place.rows()))
+        .collect();
     match seen.split_last() {
         Some((last, [])) => format!("Searched {last}"),
         Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),

@@ -24,7 +24,13 @@ pub struct List {
     #[command(flatten)]
     filter: FilterFlags,
     /// Sort order, by when the finding was first seen
-    #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
@@ -56,14 +62,36 @@ struct FilterFlags {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let FilterFlags { invariants, since, until, states, severities, sagas } = self.filter;
+        let FilterFlags {
+            invariants,
+            since,
+            until,
+            states,
+            severities,
+            sagas,
+        } = self.filter;
         let (since, until) = (bound("--since", since)?, bound("--until", until)?);
         let services = services(context);
-        let filter = FindingFilter { services, invariants, states, severities, sagas, since, until };
-        let mut findings = Findings { filter, order: self.sort, first: None };
+        let filter = FindingFilter {
+            services,
+            invariants,
+            states,
+            severities,
+            sagas,
+            since,
+            until,
+        };
+        let mut findings = Findings {
+            filter,
+            order: self.sort,
+            first: None,
+        };
         let status = listing::run(context, &mut findings, &self.page).await?;
         if let Some(id) = findings.first {
-            context.next_step("to see details of the first one", &command!("finding show {id}"));
+            context.next_step(
+                "to see details of the first one",
+                &command!("finding show {id}"),
+            );
         }
         Ok(status)
     }
@@ -107,7 +135,14 @@ impl listing::List for Findings {
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Finding>> {
-        findings::list(tx, &self.filter, self.order, after.map(|after| *after.key.key()), limit).await
+        findings::list(
+            tx,
+            &self.filter,
+            self.order,
+            after.map(|after| *after.key.key()),
+            limit,
+        )
+        .await
     }
 
     fn key(&self, row: &Finding) -> Place {

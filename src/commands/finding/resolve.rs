@@ -39,7 +39,17 @@ impl Resolve {
         check_quotes(context, &self.ids.ids)?;
         let named = self.ids.read(context.console)?;
         // Settle all findings in one transaction, however many there are.
-        let bulk = BulkFlags { chunk: Some(u32::MAX), ..BulkFlags::default() };
-        changes::run(context, &Resolving { evidence }, &Chosen::named(named), &self.change, &bulk).await
+        let bulk = BulkFlags {
+            chunk: Some(u32::MAX),
+            ..BulkFlags::default()
+        };
+        changes::run(
+            context,
+            &Resolving { evidence },
+            &Chosen::named(named),
+            &self.change,
+            &bulk,
+        )
+        .await
     }
 }

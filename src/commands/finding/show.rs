@@ -28,15 +28,25 @@ impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = services(context);
         let words = &self.ids;
-        let ids: Vec<_> = words.iter().filter_map(|word| parse_uuid(word).ok()).collect();
+        let ids: Vec<_> = words
+            .iter()
+            .filter_map(|word| parse_uuid(word).ok())
+            .collect();
         // Keys that are UUIDs are stored in canonical form, so search for that too.
-        let keys: Vec<String> = words.iter().cloned().chain(ids.iter().map(ToString::to_string)).collect();
+        let keys: Vec<String> = words
+            .iter()
+            .cloned()
+            .chain(ids.iter().map(ToString::to_string))
+            .collect();
         let (found, changes, related) = context
             .store
             .read_bare(async |tx| {
                 let found = findings::named(tx, &services, &ids, &keys).await?;
                 let ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
-                let sagas: Vec<String> = found.iter().filter_map(|finding| finding.saga_id.clone()).collect();
+                let sagas: Vec<String> = found
+                    .iter()
+                    .filter_map(|finding| finding.saga_id.clone())
+                    .collect();
                 let related = findings::named(tx, &services, &[], &sagas).await?;
                 Ok((found, findings::changes(tx, &ids).await?, related))
             })
@@ -48,22 +58,31 @@ impl Show {
         let about = |finding: &Finding, word: &str| {
             let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
             let keys = [Some(&finding.key), finding.saga_id.as_ref()];
-            finding.finding_id.to_string() == word || keys.into_iter().flatten().any(|key| *key == word)
+            finding.finding_id.to_string() == word
+                || keys.into_iter().flatten().any(|key| *key == word)
         };
-        let unknown: Vec<&String> =
-            words.iter().filter(|word| !found.iter().any(|finding| about(finding, word))).collect();
+        let unknown: Vec<&String> = words
+            .iter()
+            .filter(|word| !found.iter().any(|finding| about(finding, word)))
+            .collect();
         let any_known = !found.is_empty();
         let rows: Vec<_> = found
             .into_iter()
             .map(|finding| {
                 let history = histories.remove(&finding.finding_id).unwrap_or_default();
                 let remedy = remedy(&finding, &related, &context.settings.sagas.shown().value);
-                FindingWithHistory { finding, history, remedy }
+                FindingWithHistory {
+                    finding,
+                    history,
+                    remedy,
+                }
             })
             .collect();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for word in &unknown {
-            context.console.warn(&format!("no findings for '{}'", escape_terminal(word)));
+            context
+                .console
+                .warn(&format!("no findings for '{}'", escape_terminal(word)));
         }
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
@@ -80,20 +99,29 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
     if !finding.is_open() {
         return None;
     }
-    if let Some(known) = BuiltIn::ALL.into_iter().find(|known| known.name() == finding.invariant) {
+    if let Some(known) = BuiltIn::ALL
+        .into_iter()
+        .find(|known| known.name() == finding.invariant)
+    {
         return Some(known.remedy(&finding.key, &finding.service));
     }
     // `reconcile` leaves such a saga alone, whatever else is wrong with it.
     let compensation_failed = related.iter().any(|other| {
-        (&other.service, &other.saga, &other.saga_id) == (&finding.service, &finding.saga, &finding.saga_id)
+        (&other.service, &other.saga, &other.saga_id)
+            == (&finding.service, &finding.saga, &finding.saga_id)
             && other.is_open()
             && reports_failed_compensation(other, sagas)
     });
-    let (what, command) = match finding.saga.as_deref().map(quote).zip(finding.saga_id.as_deref().map(quote))
+    let (what, command) = match finding
+        .saga
+        .as_deref()
+        .map(quote)
+        .zip(finding.saga_id.as_deref().map(quote))
     {
-        Some((saga, id)) if compensation_failed => {
-            ("retry the compensation", command!("saga compensate {id} --saga {saga} --again"))
-        }
+        Some((saga, id)) if compensation_failed => (
+            "retry the compensation",
+            command!("saga compensate {id} --saga {saga} --again"),
+        ),
         Some((saga, _)) if finding.repair != RepairPolicy::Human.name() => {
             ("repair its saga", command!("reconcile {saga} --apply"))
         }
@@ -102,12 +130,17 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
             command!("finding resolve {} --evidence '..'", finding.finding_id),
         ),
     };
-    Some(format!("{what}: {}", command.of(finding.service.as_str()).line()))
+    Some(format!(
+        "{what}: {}",
+        command.of(finding.service.as_str()).line()
+    ))
 }
 
 /// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.
 fn reports_failed_compensation(finding: &Finding, sagas: &[Definition]) -> bool {
-    let definitions = sagas.iter().filter(|saga| finding.saga.as_ref() == Some(&saga.name));
+    let definitions = sagas
+        .iter()
+        .filter(|saga| finding.saga.as_ref() == Some(&saga.name));
     finding.invariant.ends_with("compensation-failed")
         || definitions
             .flat_map(|saga| &saga.compensation_failed)
@@ -135,24 +168,35 @@ pub static KIND: Kind<FindingWithHistory> = Kind {
     columns: &[
         Column::new("finding_id", "finding ID").shows(|row| row.finding.finding_id.into()),
         Column::new("service", "service schema").shows(|row| row.finding.service.clone().into()),
-        Column::new("invariant", "invariant name").shows(|row| row.finding.invariant.clone().into()),
-        Column::new("key", "what violated the invariant").shows(|row| row.finding.key.clone().into()),
+        Column::new("invariant", "invariant name")
+            .shows(|row| row.finding.invariant.clone().into()),
+        Column::new("key", "what violated the invariant")
+            .shows(|row| row.finding.key.clone().into()),
         Column::new("saga", "name of the saga").shows(|row| row.finding.saga.clone().into()),
         Column::new("saga_id", "the related saga").shows(|row| row.finding.saga_id.clone().into()),
-        Column::new("state", "open, closed or resolved").shows(|row| row.finding.state.clone().into()),
+        Column::new("state", "open, closed or resolved")
+            .shows(|row| row.finding.state.clone().into()),
         Column::new("changed_at", "when it entered its current state")
             .shows(|row| row.finding.changed_at.into()),
-        Column::new("severity", "warning or critical").shows(|row| row.finding.severity.clone().into()),
+        Column::new("severity", "warning or critical")
+            .shows(|row| row.finding.severity.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
             .shows(|row| row.finding.repair.clone().into()),
-        Column::new("needs_approval", "whether resolving it requires approval because money is at risk")
-            .shows(|row| row.finding.needs_approval.into()),
-        Column::new("first_seen_at", "when it was first seen").shows(|row| row.finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when it was last seen").shows(|row| row.finding.last_seen_at.into()),
-        Column::new("checked_at", "when it was last checked").shows(|row| row.finding.checked_at.into()),
+        Column::new(
+            "needs_approval",
+            "whether resolving it requires approval because money is at risk",
+        )
+        .shows(|row| row.finding.needs_approval.into()),
+        Column::new("first_seen_at", "when it was first seen")
+            .shows(|row| row.finding.first_seen_at.into()),
+        Column::new("last_seen_at", "when it was last seen")
+            .shows(|row| row.finding.last_seen_at.into()),
+        Column::new("checked_at", "when it was last checked")
+            .shows(|row| row.finding.checked_at.into()),
         Column::new("occurrences", "number of checks that found it")
             .shows(|row| row.finding.occurrences.into()),
-        Column::new("reopened", "number of times it was reopened").shows(|row| row.finding.reopened.into()),
+        Column::new("reopened", "number of times it was reopened")
+            .shows(|row| row.finding.reopened.into()),
         Column::new("evidence", "evidence provided when it was resolved")
             .shows(|row| row.finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")

@@ -48,8 +48,14 @@ impl Check {
         let invariants = selection::named(context, &self.names)?;
         let record = !self.no_record;
         let services = services(context, record).await?;
-        let mut round = Round { invariants, services, record };
-        let Some(every) = self.every else { return round.run(context).await };
+        let mut round = Round {
+            invariants,
+            services,
+            record,
+        };
+        let Some(every) = self.every else {
+            return round.run(context).await;
+        };
         let Some(mut lock) = self.alone.lock(context, &round.locks()).await? else {
             return Ok(ExitStatus::Ok);
         };
@@ -68,7 +74,9 @@ impl Check {
                 Ok(Some(_)) => {}
                 Ok(None) => return Ok(ExitStatus::Ok),
                 Err(error) if error.status() == ExitStatus::Unavailable => {
-                    context.console.warn(&format!("round skipped: {}", error.with_causes()));
+                    context
+                        .console
+                        .warn(&format!("round skipped: {}", error.with_causes()));
                 }
                 Err(error) => return Err(error),
             }
@@ -114,7 +122,8 @@ impl Round {
     /// One lock per service and invariant, so that overlapping runs exclude each other.
     fn locks(&self) -> Vec<String> {
         let of = |service: &String| {
-            let lock = |invariant: &Invariant| format!("invariant check {service} {}", invariant.name);
+            let lock =
+                |invariant: &Invariant| format!("invariant check {service} {}", invariant.name);
             self.invariants.iter().map(lock).collect::<Vec<_>>()
         };
         self.services.iter().flat_map(of).collect()
@@ -138,11 +147,24 @@ impl Round {
     }
 }
 
-async fn check(context: &mut Context<'_>, invariant: &Invariant, service: &str) -> Result<CheckResult> {
+async fn check(
+    context: &mut Context<'_>,
+    invariant: &Invariant,
+    service: &str,
+) -> Result<CheckResult> {
     let statement = &context.settings.statement_timeout;
-    let limit = if statement.origin == Origin::Default { LIMIT } else { statement.value };
+    let limit = if statement.origin == Origin::Default {
+        LIMIT
+    } else {
+        statement.value
+    };
     let begun = Clock::now();
-    let asked = context.store.read_of(service, async |tx| invariants::ask(tx, invariant, limit).await).await;
+    let asked = context
+        .store
+        .read_of(service, async |tx| {
+            invariants::ask(tx, invariant, limit).await
+        })
+        .await;
     let result = |verdict, answer, error| CheckResult {
         invariant: invariant.clone(),
         service: service.to_owned(),
@@ -153,13 +175,19 @@ async fn check(context: &mut Context<'_>, invariant: &Invariant, service: &str) 
         recorded: None,
     };
     match asked {
-        Ok(Some(answer)) if answer.violations.is_empty() => Ok(result(Verdict::Holds, Some(answer), None)),
+        Ok(Some(answer)) if answer.violations.is_empty() => {
+            Ok(result(Verdict::Holds, Some(answer), None))
+        }
         Ok(Some(answer)) => Ok(result(Verdict::Violated, Some(answer), None)),
         Ok(None) => Ok(result(Verdict::NotApplicable, None, None)),
         Err(error) => {
             // The query may have killed only its own session. Give up only if the server itself is gone.
             if error.status() == ExitStatus::Unavailable
-                && context.store.read_of(service, async |_| Ok(())).await.is_err()
+                && context
+                    .store
+                    .read_of(service, async |_| Ok(()))
+                    .await
+                    .is_err()
             {
                 return Err(error);
             }
@@ -182,13 +210,18 @@ pub(in crate::commands) async fn violations(
         return Ok(Err(error));
     }
     let recorded = result.recorded.unwrap_or_default();
-    let found = result.answer.map(|answer| answer.violations).unwrap_or_default();
+    let found = result
+        .answer
+        .map(|answer| answer.violations)
+        .unwrap_or_default();
     Ok(Ok(unsettled(found, &recorded)))
 }
 
 impl CheckResult {
     fn violations(&self) -> &[Violation] {
-        self.answer.as_ref().map_or(&[], |answer| &answer.violations)
+        self.answer
+            .as_ref()
+            .map_or(&[], |answer| &answer.violations)
     }
 
     /// Records the findings. Returns false, after a warning, if this role may not write or the server is read-only.
@@ -197,7 +230,9 @@ impl CheckResult {
             return Ok(true);
         }
         let at = self.answer.as_ref().map(|answer| answer.at);
-        let Some(at) = at.or(context.store.server_now()) else { return Ok(true) };
+        let Some(at) = at.or(context.store.server_now()) else {
+            return Ok(true);
+        };
         let error = self.error.as_ref().map(Error::with_causes);
         let checked = InvariantCheck {
             invariant: &self.invariant,
@@ -214,7 +249,9 @@ impl CheckResult {
             }
             Err(error) if error.status() == ExitStatus::Forbidden => {
                 let why = error.with_causes();
-                context.console.warn(&format!("findings were not recorded: {why}"));
+                context
+                    .console
+                    .warn(&format!("findings were not recorded: {why}"));
                 Ok(false)
             }
             Err(error) => Err(error),
@@ -222,14 +259,19 @@ impl CheckResult {
     }
 
     fn count(&self, of: impl Fn(&RecordedFinding) -> bool) -> Cell {
-        self.recorded
-            .as_ref()
-            .map_or(Cell::None, |recorded| number(recorded.iter().filter(|one| of(one)).count()))
+        self.recorded.as_ref().map_or(Cell::None, |recorded| {
+            number(recorded.iter().filter(|one| of(one)).count())
+        })
     }
 
     /// The number of unsettled violations.
     fn open(&self) -> usize {
-        let settled: usize = self.recorded.iter().flatten().filter(|one| one.state == "resolved").count();
+        let settled: usize = self
+            .recorded
+            .iter()
+            .flatten()
+            .filter(|one| one.state == "resolved")
+            .count();
         self.violations().len().saturating_sub(settled)
     }
 
@@ -242,10 +284,17 @@ impl CheckResult {
         if let Some(error) = &self.error {
             return vec![format!("unknown: {}", error.with_causes())];
         }
-        let known: BTreeMap<&str, &RecordedFinding> =
-            self.recorded.iter().flatten().map(|one| (one.key.as_str(), one)).collect();
-        let settled =
-            |one: &&Violation| known.get(one.key.as_str()).is_some_and(|one| one.state == "resolved");
+        let known: BTreeMap<&str, &RecordedFinding> = self
+            .recorded
+            .iter()
+            .flatten()
+            .map(|one| (one.key.as_str(), one))
+            .collect();
+        let settled = |one: &&Violation| {
+            known
+                .get(one.key.as_str())
+                .is_some_and(|one| one.state == "resolved")
+        };
         let mut shown: Vec<&Violation> = self.violations().iter().collect();
         shown.sort_by_key(settled);
         let mut notes: Vec<String> = shown
@@ -254,7 +303,10 @@ impl CheckResult {
             .map(|violation| {
                 let mut note = format!("{}: {}", violation.key, in_words(&violation.details));
                 if let Query::BuiltIn(built_in) = self.invariant.query {
-                    note.push_str(&format!("; {}", built_in.remedy(&violation.key, &self.service)));
+                    note.push_str(&format!(
+                        "; {}",
+                        built_in.remedy(&violation.key, &self.service)
+                    ));
                 }
                 if settled(violation) {
                     note.push_str(" (resolved)");
@@ -293,8 +345,10 @@ fn in_words(details: &Value) -> String {
     };
     match details {
         Value::Object(columns) => {
-            let columns: Vec<String> =
-                columns.iter().map(|(name, what)| format!("{name}: {}", value(what))).collect();
+            let columns: Vec<String> = columns
+                .iter()
+                .map(|(name, what)| format!("{name}: {}", value(what)))
+                .collect();
             columns.join(", ")
         }
         Value::Array(several) => several.iter().map(in_words).collect::<Vec<_>>().join(" | "),
@@ -307,9 +361,17 @@ fn number(count: usize) -> Cell {
 }
 
 fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> Result<ExitStatus> {
-    let count = |verdict| results.iter().filter(|result| result.verdict == verdict).count();
-    let (holds, violated, unknown) =
-        (count(Verdict::Holds), count(Verdict::Violated), count(Verdict::Unknown));
+    let count = |verdict| {
+        results
+            .iter()
+            .filter(|result| result.verdict == verdict)
+            .count()
+    };
+    let (holds, violated, unknown) = (
+        count(Verdict::Holds),
+        count(Verdict::Violated),
+        count(Verdict::Unknown),
+    );
     let open: usize = results.iter().map(CheckResult::open).sum();
     let summary: Summary = [
         ("holds", json!(holds)),
@@ -323,11 +385,14 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     .map(|(key, value)| (key.to_owned(), value))
     .collect();
     context.emit(&KIND, results, &summary)?;
-    context
-        .console
-        .note(&format!("invariants: {holds} passed, {violated} violated, {unknown} could not be checked"));
+    context.console.note(&format!(
+        "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
+    ));
     if open > 0 && record {
-        context.next_step("to see all open findings", &command!("finding list --state open"));
+        context.next_step(
+            "to see all open findings",
+            &command!("finding list --state open"),
+        );
     }
     Ok(match (open, unknown) {
         (0, 0) => ExitStatus::Ok,

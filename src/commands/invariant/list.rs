@@ -24,8 +24,10 @@ impl List {
             .await?;
         let mut rows = Vec::new();
         for (capabilities, checks) in services {
-            let checks: BTreeMap<String, LastCheck> =
-                checks.into_iter().map(|check| (check.invariant.clone(), check)).collect();
+            let checks: BTreeMap<String, LastCheck> = checks
+                .into_iter()
+                .map(|check| (check.invariant.clone(), check))
+                .collect();
             rows.extend(invariants.iter().map(|invariant| InvariantRow {
                 service: capabilities.service.clone(),
                 invariant: invariant.clone(),

@@ -10,10 +10,16 @@ use crate::error::{Error, Result};
 pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
     let all = context.invariants()?;
     let wanted: BTreeSet<&str> = names.iter().map(String::as_str).collect();
-    if let Some(unknown) = wanted.iter().find(|name| !all.iter().any(|known| known.name == **name)) {
+    if let Some(unknown) = wanted
+        .iter()
+        .find(|name| !all.iter().any(|known| known.name == **name))
+    {
         let known: Vec<&str> = all.iter().map(|known| known.name.as_str()).collect();
         return Err(Error::usage(format!("unknown invariant '{unknown}'"))
             .hint(format!("available invariants: {}", known.join(", "))));
     }
-    Ok(all.into_iter().filter(|known| wanted.is_empty() || wanted.contains(known.name.as_str())).collect())
+    Ok(all
+        .into_iter()
+        .filter(|known| wanted.is_empty() || wanted.contains(known.name.as_str()))
+        .collect())
 }

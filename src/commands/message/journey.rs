@@ -28,8 +28,16 @@ use crate::view::{Column, Kind, Shape, Summary};
 
 /// What is searched in each database, and for how long.
 const SEARCHES: [(Place, &str, Duration); 2] = [
-    (Place::DeadLetters, "dead letters", Duration::from_millis(250)),
-    (Place::Messages, "events, outbox and inbox", Duration::from_millis(350)),
+    (
+        Place::DeadLetters,
+        "dead letters",
+        Duration::from_millis(250),
+    ),
+    (
+        Place::Messages,
+        "events, outbox and inbox",
+        Duration::from_millis(350),
+    ),
 ];
 
 /// The time for a search with `--thorough`. In practice the `--timeout` of the database comes first.
@@ -59,16 +67,24 @@ impl Show {
         let id = self.only_id(fleet)?;
         let starts = fleet.ask(async |context: &mut Context<'_>| locate(context, id).await);
         let starts: Vec<Start> = starts.into_iter().flat_map(|answer| answer.value).collect();
-        let Some(start) = starts.first() else { return unknown(fleet, id) };
+        let Some(start) = starts.first() else {
+            return unknown(fleet, id);
+        };
         let message = start.message_id;
         // Only one service knows a dead letter's id, but another may have kept the correlation. So ask again by the
         // message id.
-        let mut found: Vec<Correlation> =
-            starts.iter().filter_map(|start| start.correlation.clone()).collect();
+        let mut found: Vec<Correlation> = starts
+            .iter()
+            .filter_map(|start| start.correlation.clone())
+            .collect();
         if message != id && found.iter().all(|correlation| correlation.is_trace) {
-            let others = fleet.ask(async |context: &mut Context<'_>| locate(context, message).await);
+            let others =
+                fleet.ask(async |context: &mut Context<'_>| locate(context, message).await);
             found.extend(
-                others.into_iter().flat_map(|answer| answer.value).filter_map(|start| start.correlation),
+                others
+                    .into_iter()
+                    .flat_map(|answer| answer.value)
+                    .filter_map(|start| start.correlation),
             );
         }
         let correlation = Correlation::best(found);
@@ -78,38 +94,51 @@ impl Show {
         let (mut ids, mut left_out) = (BTreeSet::from([message, id]), Vec::new());
         match (&correlation, around) {
             (Some(correlation), Some(around)) => {
-                for answer in
-                    fleet.ask(async |context: &mut Context<'_>| search(context, correlation, around).await)
-                {
+                for answer in fleet.ask(async |context: &mut Context<'_>| {
+                    search(context, correlation, around).await
+                }) {
                     for (what, related) in answer.value {
                         left_out.extend(
-                            shortfall(related.reach).map(|how| format!("{}: {what} {how}", answer.profile)),
+                            shortfall(related.reach)
+                                .map(|how| format!("{}: {what} {how}", answer.profile)),
                         );
                         ids.extend(related.ids);
                     }
                 }
             }
-            (Some(_), None) => left_out
-                .push("the message has no timestamp, so related messages were not searched for".to_owned()),
+            (Some(_), None) => left_out.push(
+                "the message has no timestamp, so related messages were not searched for"
+                    .to_owned(),
+            ),
             (None, _) => {}
         }
 
         let ids: Vec<Uuid> = ids.into_iter().collect();
         let (mut services, mut troubles) = (Vec::new(), Vec::new());
-        for answer in fleet.ask(async |context: &mut Context<'_>| gather(context, &ids, message).await) {
+        for answer in
+            fleet.ask(async |context: &mut Context<'_>| gather(context, &ids, message).await)
+        {
             for (rows, trouble) in answer.value {
-                left_out.extend(rows.unread.iter().map(|why| format!("{}: {why}", answer.profile)));
+                left_out.extend(
+                    rows.unread
+                        .iter()
+                        .map(|why| format!("{}: {why}", answer.profile)),
+                );
                 troubles.extend(trouble);
                 services.push((answer.profile.clone(), rows));
             }
         }
         let trouble: Option<Trouble> = troubles.into_iter().min();
-        let next = trouble.as_ref().map_or(start.command.as_str(), |trouble| trouble.command.as_str());
+        let next = trouble
+            .as_ref()
+            .map_or(start.command.as_str(), |trouble| trouble.command.as_str());
         let summary = summary(Some(message), correlation.as_ref(), &left_out, Some(next));
         fleet.emit(&KIND, &steps(&services, &ids, message), summary)?;
 
         if fleet.console.layout().is_for_people() {
-            fleet.console.note(&format!("* marks the requested message: {message}"));
+            fleet
+                .console
+                .note(&format!("* marks the requested message: {message}"));
         }
         print_search_notes(fleet, correlation.as_ref(), &left_out);
         let label = match &trouble {
@@ -129,7 +158,10 @@ impl Show {
         let named = self.ids.read(fleet.console)?;
         match named.ids[..] {
             [id] if named.malformed.is_empty() => Ok(id),
-            _ => Err(Error::usage("--fleet follows one message at a time").hint("pass exactly one id")),
+            _ => {
+                Err(Error::usage("--fleet follows one message at a time")
+                    .hint("pass exactly one id"))
+            }
         }
     }
 }
@@ -146,8 +178,15 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             let message_id = trace.event_id().unwrap_or(trace.message_id);
             let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
             let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
-            let command = command!("message show {id}").of(tx.capabilities().service.as_str()).line();
-            Ok(Some(Start { message_id, correlation, around, command }))
+            let command = command!("message show {id}")
+                .of(tx.capabilities().service.as_str())
+                .line();
+            Ok(Some(Start {
+                message_id,
+                correlation,
+                around,
+                command,
+            }))
         })
         .await?;
     Ok(found.into_iter().flatten().collect())
@@ -157,8 +196,13 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
 fn first_millis(trace: &MessageTrace) -> Option<i64> {
     let work = trace.work.iter().map(|row| row.created_at);
     let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
-    let times = work.chain(dead).chain(trace.event.as_ref().map(|event| event.created_at));
-    times.filter_map(Instant::unix_micros).min().map(|micros| micros / 1_000)
+    let times = work
+        .chain(dead)
+        .chain(trace.event.as_ref().map(|event| event.created_at));
+    times
+        .filter_map(Instant::unix_micros)
+        .min()
+        .map(|micros| micros / 1_000)
 }
 
 /// Searches for messages with the same correlation. Each result comes with the name of the place that was searched.
@@ -169,7 +213,11 @@ async fn search(
 ) -> Result<Vec<(String, Related)>> {
     let mut found = Vec::new();
     for (place, name, limit) in SEARCHES {
-        let limit = if context.globals.output.thorough { THOROUGH } else { limit };
+        let limit = if context.globals.output.thorough {
+            THOROUGH
+        } else {
+            limit
+        };
         // The clock starts inside the first transaction, so that the time to connect does not count.
         let mut end: Option<Clock> = None;
         let searched = context
@@ -180,7 +228,10 @@ async fn search(
                 }
                 let until = *end.get_or_insert_with(|| Clock::now() + limit);
                 let related = journey::related(tx, place, correlation, around, until).await?;
-                Ok(Some((format!("the {name} of {}", tx.capabilities().service), related)))
+                Ok(Some((
+                    format!("the {name} of {}", tx.capabilities().service),
+                    related,
+                )))
             })
             .await?;
         found.extend(searched.into_iter().flatten());
@@ -193,9 +244,10 @@ fn shortfall(reach: u64) -> Option<String> {
     match reach {
         0 => Some("were not fully searched".to_owned()),
         _ if REACHES.last() == Some(&reach) => None,
-        1..60 => {
-            Some(format!("were searched only within {} of the message", counted(reach, "second", "seconds")))
-        }
+        1..60 => Some(format!(
+            "were searched only within {} of the message",
+            counted(reach, "second", "seconds")
+        )),
         _ => Some(format!(
             "were searched only within {} of the message",
             counted(reach / 60, "minute", "minutes")
@@ -220,42 +272,61 @@ async fn gather(
 
 fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
     let service = rows.service.as_str();
-    let dead = rows.dead.iter().filter(|row| row.letter.recovered_at.is_none()).map(|row| Trouble {
-        only_waits: false,
-        of_other_message: row.event_id.unwrap_or(row.letter.source_id) != message,
-        since: row.letter.dead_lettered_at,
-        command: command!("dlq show {}", row.letter.dead_letter_id).of(service).line(),
-    });
-    let work = rows.work.iter().filter(|row| row.processed_at.is_none()).map(|row| Trouble {
-        only_waits: !is_failing(row),
-        of_other_message: row.event_id.unwrap_or(row.message_id) != message,
-        since: row.created_at,
-        command: command!("message show {}", row.message_id).of(service).line(),
-    });
+    let dead = rows
+        .dead
+        .iter()
+        .filter(|row| row.letter.recovered_at.is_none())
+        .map(|row| Trouble {
+            only_waits: false,
+            of_other_message: row.event_id.unwrap_or(row.letter.source_id) != message,
+            since: row.letter.dead_lettered_at,
+            command: command!("dlq show {}", row.letter.dead_letter_id)
+                .of(service)
+                .line(),
+        });
+    let work = rows
+        .work
+        .iter()
+        .filter(|row| row.processed_at.is_none())
+        .map(|row| Trouble {
+            only_waits: !is_failing(row),
+            of_other_message: row.event_id.unwrap_or(row.message_id) != message,
+            since: row.created_at,
+            command: command!("message show {}", row.message_id)
+                .of(service)
+                .line(),
+        });
     dead.chain(work).min()
 }
 
-fn print_search_notes(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
+fn print_search_notes(
+    fleet: &mut Fleet<'_>,
+    correlation: Option<&Correlation>,
+    left_out: &[String],
+) {
     fleet.console.note(&match correlation {
         Some(correlation) => format!(
             "followed {} {}, searching ids created within a day of the message",
             correlation.name(),
             correlation.id
         ),
-        None => "no correlation id or traceparent was found, so only the message id was followed".to_owned(),
+        None => "no correlation id or traceparent was found, so only the message id was followed"
+            .to_owned(),
     });
     for sentence in left_out {
         fleet.console.warn(sentence);
     }
     if let Some(correlation) = correlation {
-        fleet
-            .console
-            .note(&format!("search further: {}", command!("find {}", quote(&correlation.id)).line()));
+        fleet.console.note(&format!(
+            "search further: {}",
+            command!("find {}", quote(&correlation.id)).line()
+        ));
     }
 }
 
 fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
-    let others = fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
+    let others =
+        fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
     let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
@@ -274,12 +345,21 @@ fn summary(
 ) -> Summary {
     let fields = [
         ("message_id", json!(message)),
-        ("correlation", json!(correlation.map(|correlation| &correlation.id))),
-        ("followed_by", json!(correlation.map_or("message id", Correlation::name))),
+        (
+            "correlation",
+            json!(correlation.map(|correlation| &correlation.id)),
+        ),
+        (
+            "followed_by",
+            json!(correlation.map_or("message id", Correlation::name)),
+        ),
         ("left_out", json!(left_out)),
         ("command", json!(next)),
     ];
-    fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
+    fields
+        .into_iter()
+        .map(|(key, value)| (key.to_owned(), value))
+        .collect()
 }
 
 pub static KIND: Kind<Step> = Kind {
@@ -291,12 +371,19 @@ pub static KIND: Kind<Step> = Kind {
             .drawn()
             .whole()
             .shows(|step| if step.is_asked { "*".into() } else { "".into() }),
-        Column::new("time", "when it happened, by that service's clock; null if not recorded")
-            .shows(|step| step.time.into()),
-        Column::new("profile", "the profile of the database").shows(|step| step.profile.as_str().into()),
-        Column::new("service", "the service's schema, or the schema of the shared dead letters")
-            .spare()
-            .shows(|step| step.service.as_str().into()),
+        Column::new(
+            "time",
+            "when it happened, by that service's clock; null if not recorded",
+        )
+        .shows(|step| step.time.into()),
+        Column::new("profile", "the profile of the database")
+            .shows(|step| step.profile.as_str().into()),
+        Column::new(
+            "service",
+            "the service's schema, or the schema of the shared dead letters",
+        )
+        .spare()
+        .shows(|step| step.service.as_str().into()),
         Column::new(
             "step",
             "made, stored, waits to be published, published, received, failing, died or recovered",
@@ -314,16 +401,30 @@ pub static KIND: Kind<Step> = Kind {
         )
         .wide()
         .shows(|step| step.dead_letter_id.into()),
-        Column::new("detail", "additional details").below().shows(|step| step.detail.clone().into()),
+        Column::new("detail", "additional details")
+            .below()
+            .shows(|step| step.detail.clone().into()),
     ],
     id: "message_id",
     shape: Shape::List,
     summary: &[
-        ("message_id", "the message that was followed; null if no service has the id"),
-        ("correlation", "its correlation id or trace id; null if none was found"),
+        (
+            "message_id",
+            "the message that was followed; null if no service has the id",
+        ),
+        (
+            "correlation",
+            "its correlation id or trace id; null if none was found",
+        ),
         ("followed_by", "correlation id, trace id or message id"),
-        ("left_out", "descriptions of incomplete searches and unreadable rows"),
-        ("command", "command to inspect the problem, or to inspect the message if there is no problem"),
+        (
+            "left_out",
+            "descriptions of incomplete searches and unreadable rows",
+        ),
+        (
+            "command",
+            "command to inspect the problem, or to inspect the message if there is no problem",
+        ),
         crate::fleet::SUMMARY,
     ],
 };

@@ -55,8 +55,11 @@ impl Show {
         let (mut rows, mut warnings, mut next) = (Vec::new(), Vec::new(), None);
         let mut open_letter = None;
         let mut seen = ViewedMessages::default();
-        let mut unknown: Vec<String> =
-            named.malformed.iter().map(|word| format!("'{word}' is not a valid id")).collect();
+        let mut unknown: Vec<String> = named
+            .malformed
+            .iter()
+            .map(|word| format!("'{word}' is not a valid id"))
+            .collect();
         for id in named.ids {
             let (mut found, attempts) = find(context, id, payload.is_some()).await?;
             if found.is_empty() {
@@ -74,14 +77,32 @@ impl Show {
             }
             context.adopt_server_clock();
             for found in found {
-                let notes = found.trace.unread().chain(&found.trace.not_searched).chain(&found.held_up);
+                let notes = found
+                    .trace
+                    .unread()
+                    .chain(&found.trace.not_searched)
+                    .chain(&found.held_up);
                 warnings.extend(notes.cloned());
                 next = found.trace.next_command(&found.service);
-                open_letter = found.trace.open_dead_letter().map(|letter| (found.service.clone(), letter));
+                open_letter = found
+                    .trace
+                    .open_dead_letter()
+                    .map(|letter| (found.service.clone(), letter));
                 found.mark_seen(&mut seen);
-                let TracedMessage { service, trace, body, trace_url, .. } = found;
-                let details =
-                    MessageDetails { trace, body, trace_url, payload: payload.clone(), now: context.now() };
+                let TracedMessage {
+                    service,
+                    trace,
+                    body,
+                    trace_url,
+                    ..
+                } = found;
+                let details = MessageDetails {
+                    trace,
+                    body,
+                    trace_url,
+                    payload: payload.clone(),
+                    now: context.now(),
+                };
                 rows.push(InService::new(service, details));
             }
         }
@@ -93,28 +114,49 @@ impl Show {
             }
             (next, _) => next,
         };
-        seen.record(context, &self.payload.look.why(&context.settings)).await;
+        seen.record(context, &self.payload.look.why(&context.settings))
+            .await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         warnings.dedup();
-        warnings.iter().for_each(|warning| context.console.note(warning));
-        unknown.iter().for_each(|warning| context.console.warn(warning));
+        warnings
+            .iter()
+            .for_each(|warning| context.console.note(warning));
+        unknown
+            .iter()
+            .for_each(|warning| context.console.warn(warning));
         next.iter().for_each(|next| context.console.note(next));
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 }
 
 /// Suggests the replay that would work for a dead letter of a service, or says why none would.
-async fn suggest_replay(context: &mut Context<'_>, (service, id): (String, Uuid)) -> Result<Option<String>> {
-    let mut outlooks = outlooks(&mut context.store, &context.settings, &[(service.clone(), id)]).await?;
-    let Some(outlook) = outlooks.remove(&id) else { return Ok(None) };
+async fn suggest_replay(
+    context: &mut Context<'_>,
+    (service, id): (String, Uuid),
+) -> Result<Option<String>> {
+    let mut outlooks = outlooks(
+        &mut context.store,
+        &context.settings,
+        &[(service.clone(), id)],
+    )
+    .await?;
+    let Some(outlook) = outlooks.remove(&id) else {
+        return Ok(None);
+    };
 
     Ok(Some(match outlook.flags.as_deref() {
         Some([]) => {
-            format!("next: {} returns it to its original queue", command!("replay {id}").of(service.as_str()))
+            format!(
+                "next: {} returns it to its original queue",
+                command!("replay {id}").of(service.as_str())
+            )
         }
         Some(flags) => {
             let replay = command!("replay {id} {}", flags.join(" ")).of(service.as_str());
-            format!("next: {replay} replays it despite this risk: {}", outlook.why)
+            format!(
+                "next: {replay} replays it despite this risk: {}",
+                outlook.why
+            )
         }
         None => outlook.sentence(),
     }))
@@ -125,7 +167,10 @@ impl TracedMessage {
     pub(super) fn mark_seen(&self, seen: &mut ViewedMessages) {
         if self.body.is_some() {
             let letters = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
-            seen.add(&self.service, std::iter::once(self.trace.message_id).chain(letters));
+            seen.add(
+                &self.service,
+                std::iter::once(self.trace.message_id).chain(letters),
+            );
         }
     }
 }
@@ -149,7 +194,11 @@ pub(super) async fn find(
                 }
                 None => None,
             };
-            let body = if with_body { messages::body(tx, &trace).await? } else { None };
+            let body = if with_body {
+                messages::body(tx, &trace).await?
+            } else {
+                None
+            };
             let whole_error = match trace.dead.first().filter(|_| with_body) {
                 Some(newest) => whole_error(tx, newest).await?,
                 None => None,
@@ -157,7 +206,15 @@ pub(super) async fn find(
             let service = tx.capabilities().service.clone();
             let held_up = held_up(tx, &trace, &service).await?;
             let dead_letter_home = tx.capabilities().dead_letter_home().to_owned();
-            Ok(TracedMessage { service, dead_letter_home, trace, body, whole_error, trace_url, held_up })
+            Ok(TracedMessage {
+                service,
+                dead_letter_home,
+                trace,
+                body,
+                whole_error,
+                trace_url,
+                held_up,
+            })
         })
         .await?;
     let (mut found, mut attempts): (Vec<TracedMessage>, Vec<TracedMessage>) =
@@ -178,7 +235,11 @@ pub(super) async fn find(
 
 /// What keeps the message waiting although its own rows do not show it.
 async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Result<Vec<String>> {
-    let waiting: Vec<&WorkRow> = trace.work.iter().filter(|row| row.processed_at.is_none()).collect();
+    let waiting: Vec<&WorkRow> = trace
+        .work
+        .iter()
+        .filter(|row| row.processed_at.is_none())
+        .collect();
     let in_inbox = waiting.iter().any(|row| row.table == WorkTable::Inbox);
     let grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
     if waiting.is_empty() || !(in_inbox || grouped || hindrances::are_possible(tx).await?) {
@@ -189,11 +250,19 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
     if in_inbox {
         notes.extend(around.starved(Some(service)));
     }
-    let claims_stopped = !around.idle_instances.is_empty() || around.partition_map_valid == Some(false);
-    if grouped || claims_stopped || around.unstamped.first.is_some() || !around.partitions.is_empty() {
+    let claims_stopped =
+        !around.idle_instances.is_empty() || around.partition_map_valid == Some(false);
+    if grouped
+        || claims_stopped
+        || around.unstamped.first.is_some()
+        || !around.partitions.is_empty()
+    {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
         let rows = streams::surrounded(tx, &ids, None).await?;
-        notes.extend(rows.into_iter().filter_map(|(_, row)| around.held_up(&row.read()?)));
+        notes.extend(
+            rows.into_iter()
+                .filter_map(|(_, row)| around.held_up(&row.read()?)),
+        );
     }
     Ok(notes)
 }
@@ -232,7 +301,11 @@ pub struct MessageDetails {
 impl MessageDetails {
     fn summary(&self) -> String {
         let name = self.trace.message_type();
-        format!("{}: {}", name.map_or("Message", short_type), self.trace.places().join("; "))
+        format!(
+            "{}: {}",
+            name.map_or("Message", short_type),
+            self.trace.places().join("; ")
+        )
     }
 
     /// One part of the stored message, redacted unless `--raw` was given.
@@ -246,25 +319,42 @@ impl MessageDetails {
 
 const WORK_ROWS: &[Field<WorkRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.to_string().into()),
-    Column::new("message_id", "the row (event_work_id of a perspective event)")
-        .wide()
-        .shows(|row| row.message_id.into()),
-    Column::new("perspective_name", "the projection").shows(|row| row.perspective_name.clone().into()),
+    Column::new(
+        "message_id",
+        "the row (event_work_id of a perspective event)",
+    )
+    .wide()
+    .shows(|row| row.message_id.into()),
+    Column::new("perspective_name", "the projection")
+        .shows(|row| row.perspective_name.clone().into()),
     Column::new("status", "status bits").shows(|row| row.status.names().into()),
-    Column::new("attempts", "number of times it has been claimed").right().shows(|row| row.attempts.into()),
-    Column::new("failures", "reported failures of a projection, if the service counts them")
+    Column::new("attempts", "number of times it has been claimed")
         .right()
-        .shows(|row| row.failures.into()),
+        .shows(|row| row.attempts.into()),
+    Column::new(
+        "failures",
+        "reported failures of a projection, if the service counts them",
+    )
+    .right()
+    .shows(|row| row.failures.into()),
     Column::new("failure_reason", "the latest failure reason")
         .shows(|row| row.failure_reason.map(|reason| reason.to_string()).into()),
-    Column::new("scheduled_for", "earliest time it can run; infinity means parked")
-        .ahead()
-        .shows(|row| row.scheduled_for.into()),
+    Column::new(
+        "scheduled_for",
+        "earliest time it can run; infinity means parked",
+    )
+    .ahead()
+    .shows(|row| row.scheduled_for.into()),
     Column::new("instance_id", "the instance that holds the lease")
         .wide()
         .shows(|row| row.instance_id.into()),
-    Column::new("lease_expiry", "when the lease expires").ahead().shows(|row| row.lease_expiry.into()),
-    Column::new("partition_number", "its partition").wide().right().shows(|row| row.partition_number.into()),
+    Column::new("lease_expiry", "when the lease expires")
+        .ahead()
+        .shows(|row| row.lease_expiry.into()),
+    Column::new("partition_number", "its partition")
+        .wide()
+        .right()
+        .shows(|row| row.partition_number.into()),
     Column::new("coalesce_group", "the coalesce group it is waiting for")
         .wide()
         .shows(|row| row.coalesce_group.clone().into()),
@@ -276,11 +366,17 @@ const WORK_ROWS: &[Field<WorkRow>] = &[
 ];
 
 const TIMELINE: &[Field<Entry>] = &[
-    Column::new("time", "the time; infinity if it waits indefinitely").shows(|entry| entry.time.into()),
+    Column::new("time", "the time; infinity if it waits indefinitely")
+        .shows(|entry| entry.time.into()),
     Column::new("what", "what happened or is scheduled to happen").shows(|entry| entry.what.into()),
-    Column::new("id", "the related dead letter, operation, instance, event or row")
-        .shows(|entry| entry.id.into()),
-    Column::new("detail", "additional details").whole().shows(|entry| entry.detail.clone().into()),
+    Column::new(
+        "id",
+        "the related dead letter, operation, instance, event or row",
+    )
+    .shows(|entry| entry.id.into()),
+    Column::new("detail", "additional details")
+        .whole()
+        .shows(|entry| entry.detail.clone().into()),
 ];
 
 pub static KIND: Kind<InService<MessageDetails>> = Kind {
@@ -293,12 +389,20 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
             .drawn()
             .headline()
             .shows(|message| message.summary().into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)")
-            .shows(|message| message.trace.message_id.into()),
-        Column::new("message_type", "message type").shows(|message| message.trace.message_type().into()),
+        Column::new(
+            "message_id",
+            "the message (event_work_id of a perspective event)",
+        )
+        .shows(|message| message.trace.message_id.into()),
+        Column::new("message_type", "message type")
+            .shows(|message| message.trace.message_type().into()),
         Column::new("stream_id", "its stream").shows(|message| message.trace.stream_id().into()),
         Column::new("event_id", "the event that a perspective event refers to").shows(|message| {
-            message.trace.event_id().filter(|event| *event != message.trace.message_id).into()
+            message
+                .trace
+                .event_id()
+                .filter(|event| *event != message.trace.message_id)
+                .into()
         }),
         Column::new("now", "description of where it is now")
             .wide()
@@ -306,25 +410,48 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
         Column::new("next", "description of what happens to it next")
             .lead()
             .labelled("What's next")
-            .shows(|message| message.trace.next(message.now, &message.service).join("; ").into()),
+            .shows(|message| {
+                message
+                    .trace
+                    .next(message.now, &message.service)
+                    .join("; ")
+                    .into()
+            }),
         Column::new(
             "trace_url",
             "link to its trace; null without `trace_url` in the profile, or without a trace id",
         )
         .labelled("Trace")
         .shows(|message| message.trace_url.clone().into()),
-        Column::nested("work_rows", "its work rows, including projection rows if it is an event", &WORK_ROWS)
-            .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
-        Column::nested("timeline", "what happened and what is planned, oldest first", &TIMELINE)
-            .shows(|message| Rows::of(TIMELINE, message.trace.timeline()).into()),
-        Column::new("body_from", "where the body was found; only with --payload or --raw")
-            .shows(|message| message.body.as_ref().map(|body| body.place).into()),
-        Column::new("body", "the body; only with --payload (redacted) or --raw (as stored)")
-            .shows(|message| message.stored_cell(|stored| &stored.body)),
+        Column::nested(
+            "work_rows",
+            "its work rows, including projection rows if it is an event",
+            &WORK_ROWS,
+        )
+        .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
+        Column::nested(
+            "timeline",
+            "what happened and what is planned, oldest first",
+            &TIMELINE,
+        )
+        .shows(|message| Rows::of(TIMELINE, message.trace.timeline()).into()),
+        Column::new(
+            "body_from",
+            "where the body was found; only with --payload or --raw",
+        )
+        .shows(|message| message.body.as_ref().map(|body| body.place).into()),
+        Column::new(
+            "body",
+            "the body; only with --payload (redacted) or --raw (as stored)",
+        )
+        .shows(|message| message.stored_cell(|stored| &stored.body)),
         Column::new("metadata", "its metadata; only with --payload or --raw")
             .shows(|message| message.stored_cell(|stored| &stored.metadata)),
-        Column::new("scope", "its tenant and user scope; only with --payload or --raw")
-            .shows(|message| message.stored_cell(|stored| &stored.scope)),
+        Column::new(
+            "scope",
+            "its tenant and user scope; only with --payload or --raw",
+        )
+        .shows(|message| message.stored_cell(|stored| &stored.scope)),
     ],
     id: "message_id",
     shape: Shape::Record,

@@ -41,9 +41,11 @@ impl Command {
 fn prints_sql(context: &Context<'_>, command: &str) -> Result<()> {
     match context.globals.output.format {
         Format::Table => Ok(()),
-        _ => Err(Error::usage(format!("`migrate {command}` only prints SQL")).hint(format!(
-            "remove `--output`, or use {}, which supports every format",
-            command!("migrate status")
-        ))),
+        _ => Err(
+            Error::usage(format!("`migrate {command}` only prints SQL")).hint(format!(
+                "remove `--output`, or use {}, which supports every format",
+                command!("migrate status")
+            )),
+        ),
     }
 }

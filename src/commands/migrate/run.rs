@@ -26,29 +26,47 @@ pub struct Run {
 impl Run {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         // The count is a precondition here, so that a dry run still lists the migrations.
-        let step =
-            OneStep::new(context, Action::Migrate, &ChangeFlags { expect: None, ..self.change.clone() })?;
+        let step = OneStep::new(
+            context,
+            Action::Migrate,
+            &ChangeFlags {
+                expect: None,
+                ..self.change.clone()
+            },
+        )?;
         let (status, stand_alone) = read_status(context, self.stand_alone).await?;
         status.require_known()?;
         let planned = planned(&status, stand_alone.as_ref());
         let up_to_date = planned.is_empty();
         let precondition = if up_to_date {
             // Deploy scripts run the same command again and again.
-            let unused = self.change.expect.filter(|&expected| expected > 0).map(|_| "--expect");
+            let unused = self
+                .change
+                .expect
+                .filter(|&expected| expected > 0)
+                .map(|_| "--expect");
             warn_of_unused(context.console, unused, "when no migration is pending");
-            context.console.note("The whizbang_operator schema is up to date.");
+            context
+                .console
+                .note("The whizbang_operator schema is up to date.");
             Ok(())
         } else {
             check_preconditions(context, planned.len() as u64, self.change.expect).await
         };
-        let versions: Vec<_> = status.pending().map(|migration| migration.version).collect();
+        let versions: Vec<_> = status
+            .pending()
+            .map(|migration| migration.version)
+            .collect();
         step.items(planned)
             .selection(json!({"migrations": versions}))
             .parameters(json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}))
             .precondition(precondition)
             .run(context, async |context, request| {
                 let settled = match up_to_date {
-                    true => Settled { operation_id: request.operation_id, outcomes: Vec::new() },
+                    true => Settled {
+                        operation_id: request.operation_id,
+                        outcomes: Vec::new(),
+                    },
                     false => context.store.migrate(request, self.stand_alone).await?,
                 };
                 OneStep::report(context, Action::Migrate, &settled)
@@ -58,17 +76,29 @@ impl Run {
 }
 
 /// Fails if `pending` differs from `--expect` (6), or if the connection goes through a pooler (78).
-async fn check_preconditions(context: &mut Context<'_>, pending: u64, expected: Option<u64>) -> Result<()> {
+async fn check_preconditions(
+    context: &mut Context<'_>,
+    pending: u64,
+    expected: Option<u64>,
+) -> Result<()> {
     check_expected(pending, expected)?;
     context.store.require_direct().await
 }
 
 fn planned(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
     let refused = stand_alone.is_some_and(StandAlone::is_refused);
-    let result = if refused { ItemResult::Skipped } else { ItemResult::Pending };
-    let pending = |migration| Outcome::new(migrate::item_name(migration), result, "would be applied");
+    let result = if refused {
+        ItemResult::Skipped
+    } else {
+        ItemResult::Pending
+    };
+    let pending =
+        |migration| Outcome::new(migrate::item_name(migration), result, "would be applied");
     let schema = stand_alone.and_then(|wanted| wanted.outcome(false));
-    schema.into_iter().chain(status.pending().map(pending)).collect()
+    schema
+        .into_iter()
+        .chain(status.pending().map(pending))
+        .collect()
 }
 
 /// Reads the migration status and, if requested, the plan for the stand-alone schema.

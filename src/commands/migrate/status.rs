@@ -14,8 +14,14 @@ pub struct Status {}
 
 impl Status {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let status = context.store.read_bare(async |tx| migrate::status(tx).await).await?;
-        let up_to_date = status.migrations.iter().all(|migration| migration.state == State::Applied);
+        let status = context
+            .store
+            .read_bare(async |tx| migrate::status(tx).await)
+            .await?;
+        let up_to_date = status
+            .migrations
+            .iter()
+            .all(|migration| migration.state == State::Applied);
         let mut summary = Summary::new();
         summary.insert("pending".to_owned(), json!(status.pending().count()));
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
@@ -25,7 +31,8 @@ impl Status {
         } else if status.pending().next().is_some() {
             run_migrations()
         } else {
-            "The whizbang_operator schema was created by a different version of whizbang.".to_owned()
+            "The whizbang_operator schema was created by a different version of whizbang."
+                .to_owned()
         });
         Ok(ended)
     }

@@ -66,7 +66,11 @@ impl Apply {
         pace: Pace,
     ) -> Result<Conclusion> {
         if request.action.is_repair() {
-            warn_of_unused(context.console, self.pace.between_chunks(), "on a saga repair");
+            warn_of_unused(
+                context.console,
+                self.pace.between_chunks(),
+                "on a saga repair",
+            );
             return saga::by_hand::apply(context, request).await;
         }
         let verb = verbs::from_plan(context, request, &self.change).await?;

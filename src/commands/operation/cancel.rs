@@ -32,7 +32,9 @@ impl Cancel {
         context.console.layout().shown(&report::RESULTS)?;
         let withdraws = context.is_requester() && !self.change.dry_run;
         if withdraws && context.store.cancel_request(self.id).await? {
-            context.console.note("cancelled the request before it changed anything");
+            context
+                .console
+                .note("cancelled the request before it changed anything");
             return Ok(ExitStatus::Ok.into());
         }
         let operation = find_open(context, self.id).await?;
@@ -41,12 +43,15 @@ impl Cancel {
         check_expected(operation.tally().matched(), self.change.expect)?;
         // This takes effect at once, whereas the cancellation itself needs a runner.
         let is_abandoned = withdraws && context.store.abandon_request(self.id).await?;
-        step.prompt(Prompt::Never).run(context, cancel).await.map_err(|error| match error.status() {
-            ExitStatus::Unavailable if is_abandoned => {
-                error.hint("the operation stays open, but no other runner will continue it")
-            }
-            _ => error,
-        })
+        step.prompt(Prompt::Never)
+            .run(context, cancel)
+            .await
+            .map_err(|error| match error.status() {
+                ExitStatus::Unavailable if is_abandoned => {
+                    error.hint("the operation stays open, but no other runner will continue it")
+                }
+                _ => error,
+            })
     }
 }
 
@@ -60,7 +65,10 @@ async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusi
             ended => break ended?,
         }
         find_open(context, id).await?;
-        context.store.read_bare(async |tx| repairs::require_no_effect(tx, request).await).await?;
+        context
+            .store
+            .read_bare(async |tx| repairs::require_no_effect(tx, request).await)
+            .await?;
     };
     let reported = report::report_recorded(context, id, request.action.name(), tally).await;
     follow_up(context.console, request.action, id, tally);

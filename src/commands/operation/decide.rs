@@ -37,10 +37,15 @@ impl Decide {
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
         let (id, name) = (self.id, operation.action.as_str());
         // An approved plan can still be rejected, which withdraws the approval.
-        let open = operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
+        let open =
+            operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
         let Some(digest) = operation.plan_digest.as_deref().filter(|_| open) else {
-            return Err(Error::conflict("the operation is not waiting for approval")
-                .hint(format!("check its status with {}", command!("operation show {id}"))));
+            return Err(
+                Error::conflict("the operation is not waiting for approval").hint(format!(
+                    "check its status with {}",
+                    command!("operation show {id}")
+                )),
+            );
         };
         let since = operation.started_at.ago(context.now());
         context.console.note(&format!(
@@ -50,16 +55,28 @@ impl Decide {
             operation.database_role,
             operation.reason
         ));
-        context.console.note(&format!("selection: {}", operation.selection));
+        context
+            .console
+            .note(&format!("selection: {}", operation.selection));
         let options = options(&operation.parameters);
         if !options.is_empty() {
-            context.console.note(&format!("options: {}", Value::Object(options)));
+            context
+                .console
+                .note(&format!("options: {}", Value::Object(options)));
         }
-        context.console.note(&format!("items: {}", command!("audit show {id}")));
+        context
+            .console
+            .note(&format!("items: {}", command!("audit show {id}")));
         repeat_warnings(context, &recorded::options(&operation.parameters)?);
-        step.prompt(if decision == Decision::Approved { Prompt::Always } else { Prompt::Never })
-            .run(context, async |context, request| decide(context, request, digest, decision).await)
-            .await
+        step.prompt(if decision == Decision::Approved {
+            Prompt::Always
+        } else {
+            Prompt::Never
+        })
+        .run(context, async |context, request| {
+            decide(context, request, digest, decision).await
+        })
+        .await
     }
 }
 
@@ -70,15 +87,24 @@ async fn decide(
     decision: Decision,
 ) -> Result<Conclusion> {
     let id = request.operation_id;
-    context.store.decide(request, &bulk::by(request), digest, decision).await?;
+    context
+        .store
+        .decide(request, &bulk::by(request), digest, decision)
+        .await?;
     let now = find(context, id).await?;
     report::report_recorded(context, id, request.action.name(), now.tally()).await?;
     context.console.note(&match decision {
         Decision::Approved if now.selection.get("runner").is_some() => {
-            format!("approved; its requester (role {}) can now apply it within 24 hours", now.database_role)
+            format!(
+                "approved; its requester (role {}) can now apply it within 24 hours",
+                now.database_role
+            )
         }
         Decision::Approved => {
-            format!("approved; apply it within 24 hours with {}", command!("operation apply {id}"))
+            format!(
+                "approved; apply it within 24 hours with {}",
+                command!("operation apply {id}")
+            )
         }
         Decision::Rejected => match now.tally().done {
             0 => "rejected; the operation has ended and nothing was changed".to_owned(),
@@ -93,10 +119,13 @@ async fn decide(
 
 /// The recorded options, without the pace, the warnings and empty values.
 fn options(parameters: &Value) -> Map<String, Value> {
-    let says_nothing = |value: &Value| [json!(null), json!(false), json!([]), json!({})].contains(value);
+    let says_nothing =
+        |value: &Value| [json!(null), json!(false), json!([]), json!({})].contains(value);
     let given = parameters.as_object().into_iter().flatten();
     given
-        .filter(|(name, value)| !["pace", "warnings"].contains(&name.as_str()) && !says_nothing(value))
+        .filter(|(name, value)| {
+            !["pace", "warnings"].contains(&name.as_str()) && !says_nothing(value)
+        })
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()
 }

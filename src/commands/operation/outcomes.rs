@@ -36,11 +36,20 @@ pub fn sentence(all: &[ItemFate]) -> String {
     let counts = [
         (count(|fate| fate == Fate::Waiting), "still waiting"),
         (count(Fate::refailed), "failed again"),
-        (count(|fate| fate == Fate::MaybeDeleted), "possibly deleted without being handled"),
+        (
+            count(|fate| fate == Fate::MaybeDeleted),
+            "possibly deleted without being handled",
+        ),
     ];
-    let counts =
-        counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(", {count} {what}"));
-    format!("{handled} of {} handled{}", all.len(), counts.collect::<String>())
+    let counts = counts
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, what)| format!(", {count} {what}"));
+    format!(
+        "{handled} of {} handled{}",
+        all.len(),
+        counts.collect::<String>()
+    )
 }
 
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
@@ -67,12 +76,22 @@ fn details(failed: &ItemFate) -> Command {
 /// Prints the outcomes of the changed messages in groups, or one row per message if `each` is set.
 ///
 /// Fails with a schema error (7) if the service keeps no dead letters.
-pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, each: bool) -> Result<()> {
+pub async fn report(
+    context: &mut Context<'_>,
+    operation: &Operation,
+    id: Uuid,
+    each: bool,
+) -> Result<()> {
     context.store.aim_at(&operation.service)?;
-    let all = context.store.read(async |tx| outcomes::of_operation(tx, id, None).await).await?;
+    let all = context
+        .store
+        .read(async |tx| outcomes::of_operation(tx, id, None).await)
+        .await?;
     context.adopt_server_clock();
     let result = match all.is_empty() {
-        true => "nothing to follow, because nothing was changed or all changes were undone".to_owned(),
+        true => {
+            "nothing to follow, because nothing was changed or all changes were undone".to_owned()
+        }
         false => sentence(&all),
     };
     let mut fates: BTreeMap<Fate, i64> = BTreeMap::new();
@@ -82,9 +101,15 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     for became in all {
         *fates.entry(became.fate).or_default() += 1;
         let refailed = became.fate.refailed();
-        let signature = became.error.as_deref().filter(|_| refailed).and_then(signature);
+        let signature = became
+            .error
+            .as_deref()
+            .filter(|_| refailed)
+            .and_then(signature);
         let own = each.then_some(became.ordinal);
-        let place = *places.entry((became.fate, became.evidence, signature, own)).or_insert(groups.len());
+        let place = *places
+            .entry((became.fate, became.evidence, signature, own))
+            .or_insert(groups.len());
         match groups.get_mut(place) {
             Some(group) => {
                 group.count += 1;
@@ -92,20 +117,39 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
             }
             None => {
                 let incarnations = became.incarnations;
-                groups.push(Group { operation: id, count: 1, incarnations, first: became, signature });
+                groups.push(Group {
+                    operation: id,
+                    count: 1,
+                    incarnations,
+                    first: became,
+                    signature,
+                });
             }
         }
     }
     let rank = |fate: Fate| Fate::ALL.iter().position(|other| *other == fate);
-    groups.sort_by_key(|group| (rank(group.first.fate), std::cmp::Reverse(group.count), group.first.ordinal));
+    groups.sort_by_key(|group| {
+        (
+            rank(group.first.fate),
+            std::cmp::Reverse(group.count),
+            group.first.ordinal,
+        )
+    });
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(id));
     for fate in Fate::ALL {
-        summary.insert(fate.name().replace('-', "_"), json!(fates.get(&fate).copied().unwrap_or(0)));
+        summary.insert(
+            fate.name().replace('-', "_"),
+            json!(fates.get(&fate).copied().unwrap_or(0)),
+        );
     }
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&result);
-    if let Some(first) = groups.iter().map(|group| &group.first).find(|first| first.fate.refailed()) {
+    if let Some(first) = groups
+        .iter()
+        .map(|group| &group.first)
+        .find(|first| first.fate.refailed())
+    {
         context.next_step("see the first failure", &details(first));
     }
     if fates.contains_key(&Fate::MaybeDeleted) {

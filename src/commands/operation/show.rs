@@ -38,21 +38,37 @@ pub struct Show {
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let found = find(context, self.id).await?;
-        let Operation { action, state, actor, database_role, reason, started_at, .. } = &found;
+        let Operation {
+            action,
+            state,
+            actor,
+            database_role,
+            reason,
+            started_at,
+            ..
+        } = &found;
         let since = started_at.ago(context.now());
-        context
-            .console
-            .note(&format!("{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"));
+        context.console.note(&format!(
+            "{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"
+        ));
         if let Some(approval) = approver::approval_status(&found, context.now()) {
             context.console.note(&approval);
         }
         let id = self.id;
-        let pruned = context.store.read_bare(async |tx| retention::pruned(tx, id).await).await?;
+        let pruned = context
+            .store
+            .read_bare(async |tx| retention::pruned(tx, id).await)
+            .await?;
         if let Some(pruned) = pruned {
-            let known =
-                if self.outcomes { "; their message types and attempt counts are unknown" } else { "" };
+            let known = if self.outcomes {
+                "; their message types and attempt counts are unknown"
+            } else {
+                ""
+            };
             let items = counted(pruned.images, "item", "items");
-            context.console.note(&format!("the saved rows of {items} were {pruned}{known}"));
+            context
+                .console
+                .note(&format!("the saved rows of {items} were {pruned}{known}"));
         }
         if self.outcomes {
             outcomes::report(context, &found, self.id, self.each).await?;
@@ -60,7 +76,11 @@ impl Show {
             report::report_recorded(context, self.id, action, found.tally()).await?;
             print_outcomes(context, self.id, &found).await;
             if found.is_open() {
-                let state = if found.awaits { "awaiting-approval" } else { state };
+                let state = if found.awaits {
+                    "awaiting-approval"
+                } else {
+                    state
+                };
                 next_steps::print(context.console, &steps_to_finish(id, state));
             }
         }
@@ -79,24 +99,38 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
     }
     if done > MAX_OUTCOMES {
         let all = command!("operation show {id} --outcomes");
-        context.console.note(&format!("view message outcomes: {}", all.line()));
+        context
+            .console
+            .note(&format!("view message outcomes: {}", all.line()));
         return;
     }
-    let became = context.store.read_of(&operation.service, async |tx| of_operation(tx, id, None).await).await;
+    let became = context
+        .store
+        .read_of(&operation.service, async |tx| {
+            of_operation(tx, id, None).await
+        })
+        .await;
     match became {
         Ok(became) if became.is_empty() => context.console.note("since then: undone"),
         Ok(became) => {
-            context.console.note(&format!("since then: {}", outcomes::sentence(&became)));
+            context
+                .console
+                .note(&format!("since then: {}", outcomes::sentence(&became)));
             let refailed: Vec<_> = became.iter().filter(|one| one.fate.refailed()).collect();
             outcomes::print_refailed(context.console, id, &refailed);
         }
         // The requested report is already printed, so this is only a note.
-        Err(error) => context.console.note(&format!("could not determine message outcomes: {error}")),
+        Err(error) => context
+            .console
+            .note(&format!("could not determine message outcomes: {error}")),
     }
 }
 
 /// Like [`find`], but an operation that has ended is a conflict too.
-pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
+pub(in crate::commands) async fn find_open(
+    context: &mut Context<'_>,
+    id: Uuid,
+) -> Result<Operation> {
     let found = find(context, id).await?;
     if found.is_open() {
         return Ok(found);
@@ -113,15 +147,23 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
     }
     let why = match found.state.as_str() {
         "running" => {
-            "the operation is still running or was interrupted, and can't be resumed or cancelled".to_owned()
+            "the operation is still running or was interrupted, and can't be resumed or cancelled"
+                .to_owned()
         }
         state => format!("the operation has already ended ({state})"),
     };
-    Err(Error::conflict(why).hint(format!("view its results with {}", command!("operation show {id}"))))
+    Err(Error::conflict(why).hint(format!(
+        "view its results with {}",
+        command!("operation show {id}")
+    )))
 }
 
 /// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass` needs a new reason.
-pub(super) fn inherit_reason(context: &Context<'_>, flags: &mut ChangeFlags, operation: &Operation) {
+pub(super) fn inherit_reason(
+    context: &Context<'_>,
+    flags: &mut ChangeFlags,
+    operation: &Operation,
+) {
     if context.settings.reason.is_none() && !flags.break_glass {
         flags.reason.get_or_insert_with(|| operation.reason.clone());
     }
@@ -129,12 +171,17 @@ pub(super) fn inherit_reason(context: &Context<'_>, flags: &mut ChangeFlags, ope
 
 /// Repeats the warnings that the planner of an operation saw.
 pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
-    plan.warnings.iter().for_each(|warning| context.console.warn(&format!("when planned: {warning}")));
+    plan.warnings
+        .iter()
+        .for_each(|warning| context.console.warn(&format!("when planned: {warning}")));
 }
 
 /// Reads an operation. An unknown id is a conflict (6).
 pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
-    let found = context.store.read_bare(async |tx| operation(tx, id).await).await?;
+    let found = context
+        .store
+        .read_bare(async |tx| operation(tx, id).await)
+        .await?;
     context.adopt_server_clock();
     // Services in one database share the audit log. In a fleet, each answers only for its own operations.
     let found = found.filter(|found| match context.store.scope() {
@@ -146,9 +193,17 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
     if let Some(found) = found {
         return Ok(found);
     }
-    let request = context.store.read_bare(async |tx| requests::status(tx, id).await).await.ok().flatten();
+    let request = context
+        .store
+        .read_bare(async |tx| requests::status(tx, id).await)
+        .await
+        .ok()
+        .flatten();
     Err(match request {
-        Some(request) => Error::not_found(format!("request {id} has no operation: {}", request.describe())),
+        Some(request) => Error::not_found(format!(
+            "request {id} has no operation: {}",
+            request.describe()
+        )),
         None => Error::not_found(format!("operation {id} not found")).hint(format!(
             "run {} for open operations, or {} for the full history",
             command!("operation list"),

@@ -34,7 +34,11 @@ pub struct Watch {
 impl Watch {
     /// Watches only until each message has run or failed again.
     pub fn first_try(id: Uuid) -> Self {
-        Self { id, every: EVERY, first_try: true }
+        Self {
+            id,
+            every: EVERY,
+            first_try: true,
+        }
     }
 
     /// Prints progress on standard error, and the outcomes at the end.
@@ -45,19 +49,34 @@ impl Watch {
         loop {
             let operation = find(context, id).await?;
             context.store.aim_at(&operation.service)?;
-            let became = context.store.read(async |tx| of_operation(tx, id, None).await).await?;
+            let became = context
+                .store
+                .read(async |tx| of_operation(tx, id, None).await)
+                .await?;
             let count = |is: fn(Fate) -> bool| became.iter().filter(|one| is(one.fate)).count();
-            let waits = if self.first_try { |fate| fate == Fate::Waiting } else { Fate::waits };
+            let waits = if self.first_try {
+                |fate| fate == Fate::Waiting
+            } else {
+                Fate::waits
+            };
             let (waiting, refailed) = (count(waits), count(Fate::refailed));
             let left = match operation.pending {
                 left if operation.is_open() => {
-                    format!("; the {} has {} remaining", operation.action, counted(left, "item", "items"))
+                    format!(
+                        "; the {} has {} remaining",
+                        operation.action,
+                        counted(left, "item", "items")
+                    )
                 }
                 _ => String::new(),
             };
             if !operation.is_open() && waiting == 0 {
                 outcomes::report(context, &operation, id, false).await?;
-                return Ok(if refailed == 0 { ExitStatus::Ok } else { ExitStatus::Partial });
+                return Ok(if refailed == 0 {
+                    ExitStatus::Ok
+                } else {
+                    ExitStatus::Partial
+                });
             }
             let seen = format!("{}{left}", outcomes::sentence(&became));
             if seen != last_printed {

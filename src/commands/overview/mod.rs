@@ -34,7 +34,9 @@ pub struct Overview {
 
 impl Default for Overview {
     fn default() -> Self {
-        Self { min_attempts: DEFAULT_MAX_ATTEMPTS }
+        Self {
+            min_attempts: DEFAULT_MAX_ATTEMPTS,
+        }
     }
 }
 
@@ -42,14 +44,23 @@ impl Overview {
     /// Shows a screen for each service in scope, or a report for machine formats, `--wide` and `--columns`.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
-        let options =
-            CheckOptions { dead_letters_by_hour: true, ..Vitals::options(context, self.min_attempts) };
+        let options = CheckOptions {
+            dead_letters_by_hour: true,
+            ..Vitals::options(context, self.min_attempts)
+        };
         let services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
         let status = Vitals::status(&services);
         let mut notes: Vec<String> = services
             .iter()
-            .filter_map(|service| Some(service.circumstances.as_ref()?.service_notes(&service.service)))
+            .filter_map(|service| {
+                Some(
+                    service
+                        .circumstances
+                        .as_ref()?
+                        .service_notes(&service.service),
+                )
+            })
             .flatten()
             .collect();
         let layout = context.console.layout();
@@ -57,20 +68,29 @@ impl Overview {
             for service in &services {
                 // Don't repeat in a note what the screen already says.
                 let shown = screen::starving_row(service).and(service.circumstances.as_ref());
-                let shown = shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
+                let shown =
+                    shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
                 notes.retain(|note| Some(note) != shown.as_ref());
             }
             let database = context.store.target().database.value.as_str();
-            let draw = if context.fleet_member().is_some() { screen::brief } else { screen::screen };
-            let screens: Vec<String> =
-                services.iter().map(|service| draw(service, database, layout)).collect();
+            let draw = if context.fleet_member().is_some() {
+                screen::brief
+            } else {
+                screen::screen
+            };
+            let screens: Vec<String> = services
+                .iter()
+                .map(|service| draw(service, database, layout))
+                .collect();
             context.console.print_styled(&screens.join("\n"))?;
         } else {
             let layout = context.console.layout_mut();
             if layout.format == Format::Markdown && !layout.wide {
                 // A ticket should open with the problems, as the screen does.
                 let columns = ["service", "needs", "on_hold", "tables", "dead_letters"];
-                layout.columns.get_or_insert_with(|| columns.map(str::to_owned).into());
+                layout
+                    .columns
+                    .get_or_insert_with(|| columns.map(str::to_owned).into());
             }
             report(context, &services)?;
         }
@@ -86,7 +106,9 @@ fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
         .flat_map(|it| it.gaps.clone())
         .collect();
     let survey: Survey = services.iter().filter_map(Vitals::survey).sum();
-    let summary: Summary = survey_fields(&survey).chain([("not_searched".to_owned(), json!(gaps))]).collect();
+    let summary: Summary = survey_fields(&survey)
+        .chain([("not_searched".to_owned(), json!(gaps))])
+        .collect();
     context.emit(&KIND, services, &summary)?;
     gaps.iter().for_each(|gap| context.console.note(gap));
     Ok(())
@@ -94,7 +116,8 @@ fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
 
 fn verdict(service: &Vitals) -> Option<String> {
     let circumstances = service.instances().and(service.circumstances.as_ref());
-    let standstill = circumstances.map_or(Some("the instances are unknown"), Circumstances::standstill);
+    let standstill =
+        circumstances.map_or(Some("the instances are unknown"), Circumstances::standstill);
     Some(service.survey()?.sentence(standstill, SurveyScope::All))
 }
 
@@ -102,17 +125,30 @@ fn tables(service: &Vitals) -> Option<Rows> {
     let row = |table: WorkTable| TableRow {
         table,
         counts: service.table(table),
-        survey: service.streams.as_ref().and_then(|streams| streams.surveys.get(&table)).copied(),
+        survey: service
+            .streams
+            .as_ref()
+            .and_then(|streams| streams.surveys.get(&table))
+            .copied(),
     };
-    service.states.is_some().then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
+    service
+        .states
+        .is_some()
+        .then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
 }
 
 fn dead_letters(service: &Vitals) -> Option<Rows> {
-    Some(Rows::of(DEAD_LETTERS, service.dead_letters.as_ref()?.by_status()))
+    Some(Rows::of(
+        DEAD_LETTERS,
+        service.dead_letters.as_ref()?.by_status(),
+    ))
 }
 
 fn worst_streams(service: &Vitals) -> Option<Rows> {
-    service.streams.is_some().then(|| Rows::of(STREAMS, service.diagnosed_lanes().take(WORST)))
+    service
+        .streams
+        .is_some()
+        .then(|| Rows::of(STREAMS, service.diagnosed_lanes().take(WORST)))
 }
 
 struct TableRow {
@@ -164,22 +200,38 @@ const TABLES: &[Field<TableRow>] = &[
 const DEAD_LETTERS: &[Field<StatusCount>] = &[
     Column::new("status", "pending, recovering, held, recovered or given-up")
         .shows(|row| row.status.to_string().into()),
-    Column::new("count", "dead letters").right().shows(|row| row.count.into()),
+    Column::new("count", "dead letters")
+        .right()
+        .shows(|row| row.count.into()),
     Column::new("oldest", "when the oldest was dead-lettered").shows(|row| row.oldest.into()),
     Column::new("newest", "when the newest was dead-lettered").shows(|row| row.newest.into()),
 ];
 
 const STREAMS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null if the row has none").shows(|row| row.lane.stream_id().into()),
+    Column::new("stream_id", "the stream; null if the row has none")
+        .shows(|row| row.lane.stream_id().into()),
     Column::new("table", "the work table: outbox, inbox or perspective")
         .shows(|row| table_name(&row.lane.place.table).into()),
-    Column::new("perspective_name", "which perspective, for perspective events")
-        .shows(|row| Some(row.lane.place.perspective.as_str()).filter(|name| !name.is_empty()).into()),
-    Column::new("cause", "why the head is not progressing, as in stream-diagnosis")
-        .shows(|row| row.cause.as_ref().map(Cause::name).into()),
-    Column::new("stalled", "whether the head is stuck until someone intervenes")
-        .spare()
-        .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
+    Column::new(
+        "perspective_name",
+        "which perspective, for perspective events",
+    )
+    .shows(|row| {
+        Some(row.lane.place.perspective.as_str())
+            .filter(|name| !name.is_empty())
+            .into()
+    }),
+    Column::new(
+        "cause",
+        "why the head is not progressing, as in stream-diagnosis",
+    )
+    .shows(|row| row.cause.as_ref().map(Cause::name).into()),
+    Column::new(
+        "stalled",
+        "whether the head is stuck until someone intervenes",
+    )
+    .spare()
+    .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
     Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
     Column::new(
         "scheduled_for",
@@ -187,10 +239,19 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
     )
     .ahead()
     .spare()
-    .shows(|row| row.lane.head.as_read().and_then(|head| head.row.scheduled_for).into()),
-    Column::new("followers", "unprocessed rows behind the head; null if it blocks none")
-        .right()
-        .shows(|row| row.lane.followers.into()),
+    .shows(|row| {
+        row.lane
+            .head
+            .as_read()
+            .and_then(|head| head.row.scheduled_for)
+            .into()
+    }),
+    Column::new(
+        "followers",
+        "unprocessed rows behind the head; null if it blocks none",
+    )
+    .right()
+    .shows(|row| row.lane.followers.into()),
     Column::new("oldest_follower_at", "when the oldest of them was stored")
         .spare()
         .shows(|row| row.lane.oldest_follower_at.into()),

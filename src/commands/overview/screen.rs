@@ -36,8 +36,11 @@ struct Line {
 
 /// The top of the screen: what needs attention, and what is unknown.
 fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
-    let mut screen =
-        Screen { text: String::new(), width: layout.width.unwrap_or(WIDTH), colour: layout.colour };
+    let mut screen = Screen {
+        text: String::new(),
+        width: layout.width.unwrap_or(WIDTH),
+        colour: layout.colour,
+    };
     let now = needs(&service.findings);
     let on_hold = postponed(service);
     let nothing = match (now.is_empty(), service.is_complete()) {
@@ -46,18 +49,43 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         (true, true) => ": some work is on hold",
         (true, false) => ": no known problems",
     };
-    screen
-        .left_and_right(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
-    if let Some(standby) = service.standby().filter(|standby| standby.counts_as() == State::Ok) {
+    screen.left_and_right(
+        &format!("{} on {database}{nothing}", service.service),
+        &instances(service, layout),
+    );
+    if let Some(standby) = service
+        .standby()
+        .filter(|standby| standby.counts_as() == State::Ok)
+    {
         screen.line(CALM, &standby.message);
     }
-    let style = |state: State| if state == State::Critical { URGENT } else { SOON };
+    let style = |state: State| {
+        if state == State::Critical {
+            URGENT
+        } else {
+            SOON
+        }
+    };
     let now = now.into_iter().flat_map(|need| {
         let (style, text) = (style(need.finding.state), need.text.to_owned());
-        let remedy = need.remedy.map(|remedy| Line { style: CALM, text: remedy.to_owned(), command: None });
-        [Line { style, text, command: Some(need.command) }].into_iter().chain(remedy)
+        let remedy = need.remedy.map(|remedy| Line {
+            style: CALM,
+            text: remedy.to_owned(),
+            command: None,
+        });
+        [Line {
+            style,
+            text,
+            command: Some(need.command),
+        }]
+        .into_iter()
+        .chain(remedy)
     });
-    screen.section(URGENT, "NEEDS ATTENTION", starved(service).into_iter().chain(now).collect());
+    screen.section(
+        URGENT,
+        "NEEDS ATTENTION",
+        starved(service).into_iter().chain(now).collect(),
+    );
     screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
     let on_hold = on_hold.into_iter().map(|one| Line {
         style: Style::new(),
@@ -75,7 +103,11 @@ pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String
 
 pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
     let mut screen = top(service, database, layout);
-    screen.section(CALM, "NOT AVAILABLE IN THIS DATABASE", without_result(not_applicable(&service.findings)));
+    screen.section(
+        CALM,
+        "NOT AVAILABLE IN THIS DATABASE",
+        without_result(not_applicable(&service.findings)),
+    );
     if let Some(automatic) = automatic(service) {
         screen.text.push('\n');
         wrap(&format!("No action needed: {automatic}."), screen.width)
@@ -83,7 +115,10 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
             .for_each(|line| screen.line(CALM, line));
     }
     // The problems must not scroll away, so leave out the figures if the prompt would not fit below them.
-    let room = layout.height.unwrap_or(usize::MAX).saturating_sub(1 + usize::from(!service.parts.is_empty()));
+    let room = layout
+        .height
+        .unwrap_or(usize::MAX)
+        .saturating_sub(1 + usize::from(!service.parts.is_empty()));
     for figures in [Screen::tables, Screen::dead_letter_chart] {
         let end = screen.text.len();
         figures(&mut screen, service, layout);
@@ -93,7 +128,10 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
         }
     }
     if !service.parts.is_empty() {
-        screen.line(SOON, "counts are partial and may be too low; use --thorough to count everything");
+        screen.line(
+            SOON,
+            "counts are partial and may be too low; use --thorough to count everything",
+        );
     }
     screen.text
 }
@@ -101,25 +139,42 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
 /// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
 pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
     let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
-    needs(&service.findings).iter().any(|need| need.finding.name == "oldest").then_some(starving_row)
+    needs(&service.findings)
+        .iter()
+        .any(|need| need.finding.name == "oldest")
+        .then_some(starving_row)
 }
 
 fn starved(service: &Vitals) -> Option<Line> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
     let text =
-        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox".to_owned();
-    Some(Line { style: URGENT, text, command: Some(promote.of(service.service.as_str())) })
+        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox"
+            .to_owned();
+    Some(Line {
+        style: URGENT,
+        text,
+        command: Some(promote.of(service.service.as_str())),
+    })
 }
 
 pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
-    let Some((live, gone)) = service.instances() else { return "instances unknown".to_owned() };
-    let gone = if gone > 0 { format!(", {gone} gone") } else { String::new() };
+    let Some((live, gone)) = service.instances() else {
+        return "instances unknown".to_owned();
+    };
+    let gone = if gone > 0 {
+        format!(", {gone} gone")
+    } else {
+        String::new()
+    };
     counted(live, "live instance", "live instances") + &gone
 }
 
 fn instances(service: &Vitals, layout: &Layout) -> String {
     let mut text = live_instances(service);
-    if let Some(last) = service.last_heartbeat().filter(|_| service.instances().is_some()) {
+    if let Some(last) = service
+        .last_heartbeat()
+        .filter(|_| service.instances().is_some())
+    {
         text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
     }
     text
@@ -129,7 +184,10 @@ fn instances(service: &Vitals, layout: &Layout) -> String {
 fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> {
     let mut lines: Vec<(&Finding, Vec<&str>)> = Vec::new();
     for finding in findings {
-        match lines.iter_mut().find(|(known, _)| known.message == finding.message) {
+        match lines
+            .iter_mut()
+            .find(|(known, _)| known.message == finding.message)
+        {
             Some((_, names)) => names.push(finding.name),
             None => lines.push((finding, vec![finding.name])),
         }
@@ -157,7 +215,8 @@ impl Screen {
     fn styled(&mut self, style: Style, text: &str, rest: &str) {
         let (text, rest) = (escape_terminal(text), escape_terminal(rest));
         if self.colour && style != Style::new() {
-            self.text.push_str(&format!("{style}{text}{style:#}{rest}\n"));
+            self.text
+                .push_str(&format!("{style}{text}{style:#}{rest}\n"));
         } else {
             self.text.push_str(&format!("{text}{rest}\n"));
         }
@@ -165,9 +224,16 @@ impl Screen {
 
     /// Aligns two texts left and right on one line, or stacks them if they do not fit.
     fn left_and_right(&mut self, left: &str, right: &str) {
-        let room = self.width.min(WIDTH).checked_sub(left.width() + right.width()).filter(|room| *room > 1);
+        let room = self
+            .width
+            .min(WIDTH)
+            .checked_sub(left.width() + right.width())
+            .filter(|room| *room > 1);
         match room {
-            Some(room) => self.line(Style::new().bold(), &format!("{left}{}{right}", " ".repeat(room))),
+            Some(room) => self.line(
+                Style::new().bold(),
+                &format!("{left}{}{right}", " ".repeat(room)),
+            ),
             None => {
                 self.line(Style::new().bold(), left);
                 self.line(Style::new(), right);
@@ -186,10 +252,17 @@ impl Screen {
         }
         self.line(style, title);
         let indent = " ".repeat(INDENT);
-        let short =
-            lines.iter().map(|line| line.text.width()).filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
+        let short = lines
+            .iter()
+            .map(|line| line.text.width())
+            .filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
         let column = short.max().unwrap_or_default() + 2;
-        for Line { style, text, command } in &lines {
+        for Line {
+            style,
+            text,
+            command,
+        } in &lines
+        {
             let command = command.as_ref().map(Command::line).unwrap_or_default();
             // A command that is too long for the column moves left, as far as the text allows.
             let start = column.min(self.width.saturating_sub(INDENT + command.width()));
@@ -217,16 +290,23 @@ impl Screen {
     }
 
     fn dead_letter_chart(&mut self, service: &Vitals, layout: &Layout) {
-        let Some(totals) = &service.dead_letters else { return };
+        let Some(totals) = &service.dead_letters else {
+            return;
+        };
         let hours = totals.by_hour();
         let most = hours.into_iter().max().unwrap_or_default();
-        let last = totals.last().map(|last| format!("last: {}", last.ago(layout.now)));
+        let last = totals
+            .last()
+            .map(|last| format!("last: {}", last.ago(layout.now)));
         let text = match (most, last) {
             (_, None) => "No dead letters".to_owned(),
             (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
             // Draw no chart, because the hours that were not read would look quiet.
             (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
-                format!("At least {} dead letters in the last 24h ({last})", hours.iter().sum::<i64>())
+                format!(
+                    "At least {} dead letters in the last 24h ({last})",
+                    hours.iter().sum::<i64>()
+                )
             }
             (_, Some(last)) => {
                 let bars = sparkline(&hours);
@@ -240,7 +320,9 @@ impl Screen {
 
 /// The lines of the table of work rows, the heading first.
 pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> {
-    const HEADS: [&str; 6] = ["waiting", "running", "retrying", "parked", "failing", "oldest"];
+    const HEADS: [&str; 6] = [
+        "waiting", "running", "retrying", "parked", "failing", "oldest",
+    ];
     if service.states.is_none() {
         return Vec::new();
     }
@@ -248,8 +330,14 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
         let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
         let more = if is_part { "+" } else { "" };
         let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
-        let oldest = service.oldest_waiting(table).and_then(|oldest| now.since(oldest));
-        let name = if table == WorkTable::Perspective { "projections" } else { table.name() };
+        let oldest = service
+            .oldest_waiting(table)
+            .and_then(|oldest| now.since(oldest));
+        let name = if table == WorkTable::Perspective {
+            "projections"
+        } else {
+            table.name()
+        };
         let cells = [
             count(service.rows(table, WorkState::Waiting)),
             count(service.rows(table, WorkState::Leased)),
@@ -265,13 +353,22 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
     });
     let widths: Vec<usize> = (0..HEADS.len())
         .map(|column| {
-            rows.iter().map(|(_, cells)| cells[column].len()).max().unwrap_or(0).max(HEADS[column].len())
+            rows.iter()
+                .map(|(_, cells)| cells[column].len())
+                .max()
+                .unwrap_or(0)
+                .max(HEADS[column].len())
         })
         .collect();
     let aligned = |name: &str, cells: &[&str]| {
-        let cells = cells.iter().zip(&widths).map(|(cell, width)| format!("  {cell:>width$}"));
+        let cells = cells
+            .iter()
+            .zip(&widths)
+            .map(|(cell, width)| format!("  {cell:>width$}"));
         format!("{name:<12}{}", cells.collect::<String>())
     };
-    let lines = rows.iter().map(|(name, cells)| aligned(name, &cells.each_ref().map(String::as_str)));
+    let lines = rows
+        .iter()
+        .map(|(name, cells)| aligned(name, &cells.each_ref().map(String::as_str)));
     [aligned("", &HEADS)].into_iter().chain(lines).collect()
 }

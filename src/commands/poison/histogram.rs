@@ -90,9 +90,15 @@ impl GroupBy {
     /// Turns a key from the database into the label of its group.
     fn label(self, key: String) -> String {
         match self {
-            Self::Reason => key.parse().map_or(key, |number| FailureReason::from_i32(number).to_string()),
-            Self::Age => key.parse().map_or(key, |bucket| age_name(bucket).to_owned()),
-            Self::Table => WorkTable::from_wh_name(&key).map_or(key, |table| table.name().to_owned()),
+            Self::Reason => key
+                .parse()
+                .map_or(key, |number| FailureReason::from_i32(number).to_string()),
+            Self::Age => key
+                .parse()
+                .map_or(key, |bucket| age_name(bucket).to_owned()),
+            Self::Table => {
+                WorkTable::from_wh_name(&key).map_or(key, |table| table.name().to_owned())
+            }
             _ => key,
         }
     }
@@ -102,8 +108,15 @@ impl Histogram {
     /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let by = self.by;
-        let attempts = if by == GroupBy::Attempts { "" } else { " --min-attempts 0" };
-        let list = format!("poison list{attempts} --failed-only{}", self.filter.typed(by.flag().as_slice()));
+        let attempts = if by == GroupBy::Attempts {
+            ""
+        } else {
+            " --min-attempts 0"
+        };
+        let list = format!(
+            "poison list{attempts} --failed-only{}",
+            self.filter.typed(by.flag().as_slice())
+        );
         let filter = self.filter.filter(&context.settings)?;
         let limit = self.groups.limit as usize;
         let histograms = context
@@ -119,7 +132,14 @@ impl Histogram {
                 Ok((tx.capabilities().service.clone(), histogram))
             })
             .await?;
-        histogram::print(context, &KIND, by.name(), &filter.messages, histograms, (list, by.flag()))
+        histogram::print(
+            context,
+            &KIND,
+            by.name(),
+            &filter.messages,
+            histograms,
+            (list, by.flag()),
+        )
     }
 }
 
@@ -128,12 +148,25 @@ fn group(counted: Counted, by: GroupBy) -> Group {
     let (key, example) = match by {
         GroupBy::Signature => {
             let example = error.map(normalized).filter(|text| !text.is_empty());
-            (error.and_then(signature).map(|signature| signature.to_string()), example)
+            (
+                error
+                    .and_then(signature)
+                    .map(|signature| signature.to_string()),
+                example,
+            )
         }
         _ => (counted.key, None),
     };
     let (oldest, newest) = (Some(counted.oldest), Some(counted.newest));
-    Group { key, example, count: counted.count, needs_decision: None, oldest, newest }
+    Group {
+        key,
+        example,
+        count: counted.count,
+        needs_decision: None,
+        oldest,
+        newest,
+    }
 }
 
-pub static KIND: Kind<InService<Bar>> = histogram::kind("poison-histogram", "A group of failed work rows");
+pub static KIND: Kind<InService<Bar>> =
+    histogram::kind("poison-histogram", "A group of failed work rows");

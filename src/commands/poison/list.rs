@@ -8,7 +8,8 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::commands::judgements::{
-    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell, verdict_cell,
+    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell,
+    verdict_cell,
 };
 use crate::commands::listing::{self, After, PageFlags};
 use crate::commands::next_steps::Step;
@@ -44,7 +45,13 @@ pub struct List {
     #[command(flatten)]
     filter: WorkFlags,
     /// Sort order
-    #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
     sort: CandidateOrder,
     #[command(flatten)]
     page: PageFlags,
@@ -69,7 +76,8 @@ impl List {
         }
         let mut list = PoisonCandidates {
             // With a minimum of zero, the list has healthy messages too.
-            selection: (!self.by_signature && filter.messages.attempts.least > Some(0)).then_some(selection),
+            selection: (!self.by_signature && filter.messages.attempts.least > Some(0))
+                .then_some(selection),
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
@@ -101,17 +109,31 @@ pub struct Candidate {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     /// Most tries first, then oldest.
-    Attempts { tries: Reverse<i32>, stored: (Instant, Uuid), table: WorkTable },
+    Attempts {
+        tries: Reverse<i32>,
+        stored: (Instant, Uuid),
+        table: WorkTable,
+    },
     /// By time alone.
-    Time { stored: TimePlace<(Instant, Uuid)>, table: WorkTable },
+    Time {
+        stored: TimePlace<(Instant, Uuid)>,
+        table: WorkTable,
+    },
 }
 
 impl Place {
     fn of(key: &CandidateKey, order: CandidateOrder) -> Self {
         let (stored, table) = ((key.created_at, key.message_id), key.table);
-        let by = |order| Self::Time { stored: TimePlace::of(order, stored), table };
+        let by = |order| Self::Time {
+            stored: TimePlace::of(order, stored),
+            table,
+        };
         match order {
-            CandidateOrder::Attempts => Self::Attempts { tries: Reverse(key.tries), stored, table },
+            CandidateOrder::Attempts => Self::Attempts {
+                tries: Reverse(key.tries),
+                stored,
+                table,
+            },
             CandidateOrder::Newest => by(TimeOrder::Newest),
             CandidateOrder::Oldest => by(TimeOrder::Oldest),
         }
@@ -130,22 +152,39 @@ impl Place {
     /// Where the next page begins when this is the last row shown.
     fn start(&self, inclusive: bool) -> Start {
         let (tries, (created_at, message_id), own) = match self {
-            Self::Attempts { tries, stored, table } => (Some(tries.0), *stored, *table),
+            Self::Attempts {
+                tries,
+                stored,
+                table,
+            } => (Some(tries.0), *stored, *table),
             Self::Time { stored, table } => (None, *stored.key(), *table),
         };
         let still = |table: &WorkTable| *table > own || *table == own && inclusive;
         let inclusive = WorkTable::ALL.into_iter().filter(still).collect();
-        Start { tries, created_at, message_id, inclusive }
+        Start {
+            tries,
+            created_at,
+            message_id,
+            inclusive,
+        }
     }
 }
 
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
         let (tries, stored, table) = match self {
-            Self::Attempts { tries, stored, table } => (Some(tries.0.to_string()), stored.parts(), table),
+            Self::Attempts {
+                tries,
+                stored,
+                table,
+            } => (Some(tries.0.to_string()), stored.parts(), table),
             Self::Time { stored, table } => (None, stored.parts(), table),
         };
-        tries.into_iter().chain(stored).chain([table.wh_name().to_owned()]).collect()
+        tries
+            .into_iter()
+            .chain(stored)
+            .chain([table.wh_name().to_owned()])
+            .collect()
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
@@ -156,7 +195,11 @@ impl Position for Place {
         }
         let (tries, stored) = parts.split_first()?;
         let tries = Reverse(tries.parse().ok()?);
-        Some(Self::Attempts { tries, stored: <(Instant, Uuid)>::from_parts(stored)?, table })
+        Some(Self::Attempts {
+            tries,
+            stored: <(Instant, Uuid)>::from_parts(stored)?,
+            table,
+        })
     }
 }
 
@@ -180,20 +223,39 @@ impl listing::List for PoisonCandidates {
         // filter by signature and verdict before paging.
         let messages = &self.filter.messages;
         let judged = messages.is_judged() && messages.attempts.least.is_none_or(|least| least == 0);
-        let candidates = Candidates { filter: &self.filter, judged, order: self.order };
+        let candidates = Candidates {
+            filter: &self.filter,
+            judged,
+            order: self.order,
+        };
         let start = after.map(|After { key, inclusive }| key.start(*inclusive));
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
         rows.sort_by_cached_key(|(key, _)| Place::of(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
         let (now, stalled) = (tx.now(), stalled(tx, &rows).await?);
         let found: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        let verdicts = shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;
-        let mut judged = judged_rows(tx, messages, verdicts, &found).await?.into_iter();
+        let verdicts =
+            shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;
+        let mut judged = judged_rows(tx, messages, verdicts, &found)
+            .await?
+            .into_iter();
         let dies = tx.capabilities().dead_letters();
         let candidate = |(key, row): poison::Candidate| {
-            let stalls = !dies || stalled.contains(&RowKey { table: key.table, message_id: key.message_id });
+            let stalls = !dies
+                || stalled.contains(&RowKey {
+                    table: key.table,
+                    message_id: key.message_id,
+                });
             let judged = &mut judged;
-            let of = |row| candidate(row, self.max_attempts, stalls, now, judged.next().unwrap_or_default());
+            let of = |row| {
+                candidate(
+                    row,
+                    self.max_attempts,
+                    stalls,
+                    now,
+                    judged.next().unwrap_or_default(),
+                )
+            };
             (key, row.map(of))
         };
         Ok(rows.into_iter().map(candidate).collect())
@@ -202,7 +264,9 @@ impl listing::List for PoisonCandidates {
     fn keep(&self, (_, candidate): &Self::Row) -> bool {
         match candidate {
             Decoded::Read(Candidate { work, judged, .. }) => {
-                self.filter.messages.admits(work.error.as_deref(), judged.judgement.as_ref())
+                self.filter
+                    .messages
+                    .admits(work.error.as_deref(), judged.judgement.as_ref())
                     && (!self.by_signature || judged.repeats)
             }
             Decoded::Unreadable(_) => !self.filter.messages.is_judged() && !self.by_signature,
@@ -218,7 +282,10 @@ impl listing::List for PoisonCandidates {
     }
 
     fn known(&self, (key, _): &Self::Row) -> Vec<(&'static str, Cell)> {
-        vec![("table", key.table.name().into()), ("created_at", key.created_at.into())]
+        vec![
+            ("table", key.table.name().into()),
+            ("created_at", key.created_at.into()),
+        ]
     }
 
     fn notes(&self) -> Vec<String> {
@@ -236,7 +303,10 @@ impl listing::List for PoisonCandidates {
             ("view payload", command!("message show {id} --payload")),
             promote,
         ];
-        steps.into_iter().map(|(label, command)| (label, command.of(service))).collect()
+        steps
+            .into_iter()
+            .map(|(label, command)| (label, command.of(service)))
+            .collect()
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
@@ -263,24 +333,47 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
     }
     let around = streams::circumstances(tx).await?;
     let facts = streams::surrounded(tx, &waiting, None).await?;
-    let stalls = |facts: Decoded<RowFacts>| facts.read().is_some_and(|facts| cause(&facts, &around).stalls());
-    Ok(facts.into_iter().filter_map(|(key, facts)| stalls(facts).then_some(key)).collect())
+    let stalls = |facts: Decoded<RowFacts>| {
+        facts
+            .read()
+            .is_some_and(|facts| cause(&facts, &around).stalls())
+    };
+    Ok(facts
+        .into_iter()
+        .filter_map(|(key, facts)| stalls(facts).then_some(key))
+        .collect())
 }
 
 /// Works out the earliest dead-letter time. `stalls` means that there is none: no claim takes or finishes it, or
 /// the service keeps no dead letters and retries forever.
-fn candidate(row: WorkRow, max_attempts: i32, stalls: bool, now: Instant, judged: Judged) -> Candidate {
+fn candidate(
+    row: WorkRow,
+    max_attempts: i32,
+    stalls: bool,
+    now: Instant,
+    judged: Judged,
+) -> Candidate {
     let state = row.state(now);
     let dies_in = match state {
         // A row that was never tried may well succeed.
         _ if stalls || row.tries() == 0 => None,
-        WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
-            dies_in(row.table, row.counter(), row.tries(), max_attempts, row.scheduled_for, now)
-        }
+        WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => dies_in(
+            row.table,
+            row.counter(),
+            row.tries(),
+            max_attempts,
+            row.scheduled_for,
+            now,
+        ),
         // The fate of a leased row is unknown until its worker reports.
         _ => None,
     };
-    Candidate { work: row, state, dies_in, judged }
+    Candidate {
+        work: row,
+        state,
+        dies_in,
+        judged,
+    }
 }
 
 pub static KIND: Kind<InService<Candidate>> = Kind {

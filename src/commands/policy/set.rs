@@ -44,7 +44,9 @@ pub struct Set {
 
 /// The actions that can have a rule.
 fn actions_with_rules() -> impl Iterator<Item = &'static str> {
-    let ruled = Action::ALL.iter().filter(|action| action.can_be_planned() || **action == Action::Look);
+    let ruled = Action::ALL
+        .iter()
+        .filter(|action| action.can_be_planned() || **action == Action::Look);
     ruled.map(|action| action.name()).chain([ANY])
 }
 
@@ -54,22 +56,39 @@ impl Set {
         let (action, environment) = (self.action, environment_name(&self.environment));
         let message = match self.over {
             Some(over) if action == Action::Look.name() => {
-                format!("views of more than {} are logged", counted(over, "message", "messages"))
+                format!(
+                    "views of more than {} are logged",
+                    counted(over, "message", "messages")
+                )
             }
-            Some(over) => format!("changes to more than {} need approval", counted(over, "item", "items")),
+            Some(over) => format!(
+                "changes to more than {} need approval",
+                counted(over, "item", "items")
+            ),
             None => "delete the rule".to_owned(),
         };
-        let name = if environment == ANY { action.clone() } else { format!("{action} in {environment}") };
+        let name = if environment == ANY {
+            action.clone()
+        } else {
+            format!("{action} in {environment}")
+        };
         let rule = json!({"action": action, "environment": environment, "over_items": self.over});
         let set = async |tx: &mut AuditedTx<'_>| match self.over {
             Some(over_items) => {
-                let rule = Rule { action: action.clone(), environment: environment.clone(), over_items };
+                let rule = Rule {
+                    action: action.clone(),
+                    environment: environment.clone(),
+                    over_items,
+                };
                 approvals::set_rule(tx, &rule).await
             }
             None => approvals::drop_rule(tx, &action, &environment).await,
         };
         OneStep::new(context, Action::Policy, &self.change)?
-            .items(vec![Outcome { after: rule.clone(), ..Outcome::new(name, ItemResult::Pending, message) }])
+            .items(vec![Outcome {
+                after: rule.clone(),
+                ..Outcome::new(name, ItemResult::Pending, message)
+            }])
             .parameters(rule)
             .write(context, set)
             .await
@@ -82,7 +101,10 @@ fn explain_forbidden(error: Error) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;
     }
-    Error::new(ExitStatus::Forbidden, "only the owner of the whizbang_operator schema can change the policy")
-        .hint("connect as the database role that ran `migrate run`")
-        .because(error)
+    Error::new(
+        ExitStatus::Forbidden,
+        "only the owner of the whizbang_operator schema can change the policy",
+    )
+    .hint("connect as the database role that ran `migrate run`")
+    .because(error)
 }

@@ -13,7 +13,10 @@ pub struct Show {}
 
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let rules = context.store.read_bare(async |tx| approvals::rules(tx).await).await?;
+        let rules = context
+            .store
+            .read_bare(async |tx| approvals::rules(tx).await)
+            .await?;
         let status = context.emit(&KIND, &rules, &Summary::new())?;
         context.console.note(
             "All matching rules apply. Completing a saga or resolving a finding with money at risk always needs approval.",

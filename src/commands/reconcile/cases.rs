@@ -65,7 +65,11 @@ pub struct Case {
 impl Case {
     /// The problem that decides the repair: the one whose policy leaves the most to people.
     pub fn chief(&self) -> Option<&Problem> {
-        let of = |policy| self.problems.iter().find(move |problem| problem.policy == policy);
+        let of = |policy| {
+            self.problems
+                .iter()
+                .find(move |problem| problem.policy == policy)
+        };
         of(Some(RepairPolicy::Human))
             .or_else(|| of(Some(RepairPolicy::Compensate)))
             .or_else(|| of(Some(RepairPolicy::ProbeAndComplete)))
@@ -74,7 +78,9 @@ impl Case {
 
     /// The policy of the deciding problem.
     pub fn policy(&self) -> RepairPolicy {
-        self.chief().and_then(|chief| chief.policy).unwrap_or(RepairPolicy::Human)
+        self.chief()
+            .and_then(|chief| chief.policy)
+            .unwrap_or(RepairPolicy::Human)
     }
 
     /// Whether a new repair is proposed.
@@ -87,12 +93,19 @@ impl Case {
     /// Either the participants can tell how it ended, or it was interrupted before its effect and can be made or
     /// abandoned.
     pub fn resumable(&self) -> Option<&RecordedRepair> {
-        self.begun.as_ref().filter(|begun| matches!(begun.next(), Next::Ask | Next::Make))
+        self.begun
+            .as_ref()
+            .filter(|begun| matches!(begun.next(), Next::Ask | Next::Make))
     }
 
     fn urgency(&self) -> Urgency {
         let of_repair = self.resumable().map(|_| Urgency::Inconsistent);
-        self.problems.iter().map(|problem| problem.urgency).chain(of_repair).min().unwrap_or(Urgency::Late)
+        self.problems
+            .iter()
+            .map(|problem| problem.urgency)
+            .chain(of_repair)
+            .min()
+            .unwrap_or(Urgency::Late)
     }
 
     fn propose(&self, definition: &Definition) -> Proposal {
@@ -108,7 +121,8 @@ impl Case {
                     ));
                 }
                 Next::Make if self.problems.is_empty() => {
-                    let why = format!("{repair} for {invariant} was interrupted before it took effect");
+                    let why =
+                        format!("{repair} for {invariant} was interrupted before it took effect");
                     return Proposal::Wait(format!("{why}, and the saga has no problems now"));
                 }
                 Next::Make | Next::Nothing => {}
@@ -117,7 +131,12 @@ impl Case {
         match &self.saga {
             Some(saga) => {
                 let standing = definition.standing(saga);
-                definition.propose(self.policy(), standing, self.overdue.is_some(), &self.answers)
+                definition.propose(
+                    self.policy(),
+                    standing,
+                    self.overdue.is_some(),
+                    &self.answers,
+                )
             }
             None => Proposal::Human("saga not found".to_owned()),
         }
@@ -161,13 +180,15 @@ impl Sweep<'_> {
             self.found.unknown += 1;
             return;
         }
-        let difference = self.ledger.as_mut().and_then(|ledger| ledger.compare(definition, &saga));
+        let difference = self
+            .ledger
+            .as_mut()
+            .and_then(|ledger| ledger.compare(definition, &saga));
         let overdue = definition.overdue(&saga, now);
         self.found.unknown += u64::from(definition.is_overdue_unknown(&saga, now));
         if let Some(since) = overdue {
             let amount = saga.amount.map(|amount| amount.to_string());
-            let details =
-                json!({"state": saga.state, "since": since, "amount": amount, "currency": saga.currency});
+            let details = json!({"state": saga.state, "since": since, "amount": amount, "currency": saga.currency});
             self.overdue.push((
                 about(&saga.saga_id, details),
                 format!("past its deadline{}", for_so_long(now, since)),
@@ -185,8 +206,17 @@ impl Sweep<'_> {
             None => false,
         };
         if overdue.is_some() || differs {
-            let case = Case { overdue, ..Case::default() };
-            self.sagas.insert(saga.saga_id.clone(), Case { saga: Some(saga), ..case });
+            let case = Case {
+                overdue,
+                ..Case::default()
+            };
+            self.sagas.insert(
+                saga.saga_id.clone(),
+                Case {
+                    saga: Some(saga),
+                    ..case
+                },
+            );
         }
     }
 
@@ -199,7 +229,11 @@ impl Sweep<'_> {
 }
 
 fn about(saga_id: &str, details: Value) -> Violation {
-    Violation { key: saga_id.to_owned(), saga_id: Some(saga_id.to_owned()), details }
+    Violation {
+        key: saga_id.to_owned(),
+        saga_id: Some(saga_id.to_owned()),
+        details,
+    }
 }
 
 /// Finds all problems and records them as findings. Those that a person has settled do not become cases.
@@ -212,7 +246,14 @@ pub(super) async fn find(
 ) -> Result<Reconciliation> {
     let (overdue, differences, sagas, found) = Default::default();
     let compared = ledger.is_some();
-    let mut sweep = Sweep { definition, ledger, overdue, differences, sagas, found };
+    let mut sweep = Sweep {
+        definition,
+        ledger,
+        overdue,
+        differences,
+        sagas,
+        found,
+    };
     let given = context.clock_is_given.then(|| context.now());
     let read = context.store.read(async |tx| {
         let now = given.unwrap_or(tx.now());
@@ -223,33 +264,64 @@ pub(super) async fn find(
         sweep.found.uncompared = ledger.uncompared;
         let name = ledger.name.clone();
         let orphans = ledger.orphans().map_err(|why| {
-            Error::usage(format!("{name}: {why}")).hint("nothing was changed, and findings were not updated")
+            Error::usage(format!("{name}: {why}"))
+                .hint("nothing was changed, and findings were not updated")
         })?;
         orphans.for_each(|(key, found)| sweep.note(&key, found));
     }
-    let Sweep { overdue, differences, mut sagas, mut found, .. } = sweep;
-    let mut problems =
-        record_findings(context, definition, service, PAST_DEADLINE, definition.repair, overdue).await?;
+    let Sweep {
+        overdue,
+        differences,
+        mut sagas,
+        mut found,
+        ..
+    } = sweep;
+    let mut problems = record_findings(
+        context,
+        definition,
+        service,
+        PAST_DEADLINE,
+        definition.repair,
+        overdue,
+    )
+    .await?;
     if compared {
         problems.extend(
-            record_findings(context, definition, service, "ledger", Some(RepairPolicy::Human), differences)
-                .await?,
+            record_findings(
+                context,
+                definition,
+                service,
+                "ledger",
+                Some(RepairPolicy::Human),
+                differences,
+            )
+            .await?,
         );
     }
     problems.extend(check_invariants(context, definition, service, &mut found.unchecked).await?);
     let mut cases: BTreeMap<String, Case> = BTreeMap::new();
     for (violation, problem) in problems {
         let id = violation.saga_id.unwrap_or(violation.key);
-        let case = cases.entry(id).or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
+        let case = cases
+            .entry(id)
+            .or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
         case.problems.push(problem);
     }
     add_repairs_and_sagas(context, definition, &mut cases).await?;
     for (saga_id, case) in cases {
         let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
-        found.cases.push(Case { saga_id, standing, ..case });
+        found.cases.push(Case {
+            saga_id,
+            standing,
+            ..case
+        });
     }
     found.cases.sort_by_key(|case| {
-        (case.urgency(), case.overdue.unwrap_or(Instant::NegInfinity), case.saga_id.clone())
+        (
+            case.urgency(),
+            case.overdue.unwrap_or(Instant::NegInfinity),
+            case.saga_id.clone(),
+        )
     });
     found.left_out = found.cases.len().saturating_sub(limit) as u64;
     found.cases.truncate(limit);
@@ -265,18 +337,35 @@ async fn record_findings(
     policy: Option<RepairPolicy>,
     noted: DescribedViolations,
 ) -> Result<Vec<(Violation, Problem)>> {
-    let words: BTreeMap<String, String> =
-        noted.iter().map(|(violation, words)| (violation.key.clone(), words.clone())).collect();
+    let words: BTreeMap<String, String> = noted
+        .iter()
+        .map(|(violation, words)| (violation.key.clone(), words.clone()))
+        .collect();
     let violations = noted.into_iter().map(|(violation, _)| violation).collect();
-    let open =
-        book::keep(context, definition, service, what, policy.unwrap_or(RepairPolicy::Human), violations)
-            .await?;
-    let urgency = if what == PAST_DEADLINE { Urgency::Late } else { Urgency::Inconsistent };
+    let open = book::keep(
+        context,
+        definition,
+        service,
+        what,
+        policy.unwrap_or(RepairPolicy::Human),
+        violations,
+    )
+    .await?;
+    let urgency = if what == PAST_DEADLINE {
+        Urgency::Late
+    } else {
+        Urgency::Inconsistent
+    };
     let with_problem = |violation: Violation| {
         let what_is_wrong = words.get(&violation.key).cloned().unwrap_or_default();
         (
             violation,
-            Problem { invariant: definition.own_invariant(what), policy, what: what_is_wrong, urgency },
+            Problem {
+                invariant: definition.own_invariant(what),
+                policy,
+                what: what_is_wrong,
+                urgency,
+            },
         )
     };
     Ok(open.into_iter().map(with_problem).collect())
@@ -290,8 +379,16 @@ async fn check_invariants(
     unchecked: &mut Vec<(String, Error)>,
 ) -> Result<Vec<(Violation, Problem)>> {
     let mut problems = Vec::new();
-    let invariants = context.settings.invariants.known("which invariants there are")?.value.clone();
-    for invariant in invariants.iter().filter(|one| one.saga.as_ref() == Some(&definition.name)) {
+    let invariants = context
+        .settings
+        .invariants
+        .known("which invariants there are")?
+        .value
+        .clone();
+    for invariant in invariants
+        .iter()
+        .filter(|one| one.saga.as_ref() == Some(&definition.name))
+    {
         let (name, policy) = (&invariant.name, Some(invariant.repair));
         let urgency = match invariant.severity {
             Severity::Critical => Urgency::Critical,
@@ -300,7 +397,15 @@ async fn check_invariants(
         match violations(context, invariant, service).await? {
             Ok(violations) => problems.extend(violations.into_iter().map(|violation| {
                 let what = format!("violates {name}");
-                (violation, Problem { invariant: name.clone(), policy, what, urgency })
+                (
+                    violation,
+                    Problem {
+                        invariant: name.clone(),
+                        policy,
+                        what,
+                        urgency,
+                    },
+                )
             })),
             Err(error) => unchecked.push((name.clone(), error)),
         }
@@ -314,15 +419,24 @@ async fn add_repairs_and_sagas(
     definition: &Definition,
     cases: &mut BTreeMap<String, Case>,
 ) -> Result<()> {
-    let open = context.store.read(async |tx| repairs::of_sagas(tx, &definition.name, None).await).await?;
+    let open = context
+        .store
+        .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
+        .await?;
     for begun in open {
         let case = cases.entry(begun.saga_id.clone()).or_default();
         case.begun = Some(begun);
     }
-    let missing: Vec<String> =
-        cases.iter().filter(|(_, case)| case.saga.is_none()).map(|(id, _)| id.clone()).collect();
+    let missing: Vec<String> = cases
+        .iter()
+        .filter(|(_, case)| case.saga.is_none())
+        .map(|(id, _)| id.clone())
+        .collect();
     if !missing.is_empty() {
-        let sagas = context.store.read(async |tx| sagas::find(tx, definition, &missing).await).await?;
+        let sagas = context
+            .store
+            .read(async |tx| sagas::find(tx, definition, &missing).await)
+            .await?;
         for saga in sagas {
             let case = cases.entry(saga.saga_id.clone()).or_default();
             case.saga = Some(saga);
@@ -334,7 +448,9 @@ async fn add_repairs_and_sagas(
 impl Reconciliation {
     pub(super) fn repaired(&self) -> bool {
         let done = |case: &Case| {
-            case.repaired.as_ref().is_some_and(|repaired| repaired.outcome.result == ItemResult::Done)
+            case.repaired
+                .as_ref()
+                .is_some_and(|repaired| repaired.outcome.result == ItemResult::Done)
         };
         self.cases.iter().any(done)
     }
@@ -357,7 +473,9 @@ impl Reconciliation {
                 break;
             }
             if case.saga.is_some() {
-                case.answers = questions.ask_all(context, definition, &case.saga_id).await?;
+                case.answers = questions
+                    .ask_all(context, definition, &case.saga_id)
+                    .await?;
                 left -= each;
                 progress.add(each);
             }
@@ -367,6 +485,9 @@ impl Reconciliation {
     }
 
     pub(super) fn unasked(&self) -> usize {
-        self.cases.iter().filter(|case| case.proposal.is_none()).count()
+        self.cases
+            .iter()
+            .filter(|case| case.proposal.is_none())
+            .count()
     }
 }

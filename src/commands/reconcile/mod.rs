@@ -90,7 +90,11 @@ impl Reconcile {
             .await?
             .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
-        let why = if apply { Some(changes::reason(context, &self.change)?) } else { None };
+        let why = if apply {
+            Some(changes::reason(context, &self.change)?)
+        } else {
+            None
+        };
         context.console.layout().shown(&report::KIND)?;
         warn_of_unused(
             context.console,
@@ -106,8 +110,16 @@ impl Reconcile {
             Ok(tx.capabilities().service.clone())
         });
         let service = service.await?;
-        let lock = self.alone.lock(context, &[format!("reconcile {service} {}", definition.name)]).await?;
-        let Some(mut lock) = lock else { return Ok(ExitStatus::Ok) };
+        let lock = self
+            .alone
+            .lock(
+                context,
+                &[format!("reconcile {service} {}", definition.name)],
+            )
+            .await?;
+        let Some(mut lock) = lock else {
+            return Ok(ExitStatus::Ok);
+        };
         let limits = Limits {
             repairs: self.max_repairs,
             unknown: self.max_unknown,
@@ -116,10 +128,17 @@ impl Reconcile {
         let mut questions = Questions::at(self.rate);
         let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
         if apply && let Some((invariant, error)) = found.unchecked.pop() {
-            let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
-            return Err(unanswered(error, &unknown, &format!("the invariant {invariant}")));
+            let unknown =
+                format!("which sagas violate {invariant}, which affects how they are repaired");
+            return Err(unanswered(
+                error,
+                &unknown,
+                &format!("the invariant {invariant}"),
+            ));
         }
-        found.ask(context, &definition, &mut questions, limits).await?;
+        found
+            .ask(context, &definition, &mut questions, limits)
+            .await?;
         let too_many_unanswered = limits.too_many_unanswered(questions, 0);
         let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
         if !too_many_unanswered {
@@ -132,7 +151,16 @@ impl Reconcile {
                 .prompt(Prompt::OnTerminal)
                 .approve(context)
                 .await?;
-            repairs::make(context, &definition, &mut found, why, &mut questions, limits, &mut lock).await?;
+            repairs::make(
+                context,
+                &definition,
+                &mut found,
+                why,
+                &mut questions,
+                limits,
+                &mut lock,
+            )
+            .await?;
             book::failed_compensations(context, &definition, &service).await?;
             if found.repaired() {
                 refresh_findings(context, &definition, &service).await;
@@ -150,7 +178,10 @@ impl Reconcile {
         let Questions { asked, unknown, .. } = questions;
         let rest = match found.unasked() {
             0 => String::new(),
-            rest => format!("; {} not probed", counted(rest, "remaining saga was", "remaining sagas were")),
+            rest => format!(
+                "; {} not probed",
+                counted(rest, "remaining saga was", "remaining sagas were")
+            ),
         };
         context.console.warn(&format!(
             "repairs were skipped because a participant seems to be down: {unknown} of {asked} probes got no answer, \
@@ -164,10 +195,16 @@ impl Reconcile {
 /// Checks a kind of saga again after a repair, which closes the findings that no longer apply.
 ///
 /// A failure is only a warning, because the repair has been made.
-pub(super) async fn refresh_findings(context: &mut Context<'_>, definition: &Definition, service: &str) {
+pub(super) async fn refresh_findings(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    service: &str,
+) {
     if let Err(error) = cases::find(context, definition, service, None, 0).await {
         let cause = error.with_causes();
-        context.console.warn(&format!("findings for repaired sagas stay open until the next check: {cause}"));
+        context.console.warn(&format!(
+            "findings for repaired sagas stay open until the next check: {cause}"
+        ));
     }
 }
 

@@ -16,7 +16,11 @@ use crate::store::postgres::named_lock::NamedLock;
 fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
     let mut new = 0;
     let is_due = |case: &Case, new: u64| {
-        if case.is_repair() { new <= limits.repairs } else { case.resumable().is_some() }
+        if case.is_repair() {
+            new <= limits.repairs
+        } else {
+            case.resumable().is_some()
+        }
     };
     let mut due = Vec::new();
     for (index, case) in found.cases.iter().enumerate() {
@@ -29,18 +33,37 @@ fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
 }
 
 /// Describes the repairs that [`make`] would attempt, followed by those that exceed the limit.
-pub(super) fn preview(definition: &Definition, found: &Reconciliation, limits: Limits) -> Vec<Outcome> {
+pub(super) fn preview(
+    definition: &Definition,
+    found: &Reconciliation,
+    limits: Limits,
+) -> Vec<Outcome> {
     let describe = |index: usize| {
         let case = &found.cases[index];
-        let message = format!("{} ({})", task(definition, case)?.repair, super::report::message(case));
+        let message = format!(
+            "{} ({})",
+            task(definition, case)?.repair,
+            super::report::message(case)
+        );
         Some(Outcome::new(&case.saga_id, ItemResult::Pending, message))
     };
     let due = due(found, limits);
+    let later = found
+        .cases
+        .iter()
+        .enumerate()
+        .filter(|(index, case)| case.is_repair() && !due.contains(index));
+    let why = format!(
+        "left for the next run (--max-repairs is {})",
+        limits.repairs
+    );
     let later =
-        found.cases.iter().enumerate().filter(|(index, case)| case.is_repair() && !due.contains(index));
-    let why = format!("left for the next run (--max-repairs is {})", limits.repairs);
-    let later = later.map(|(_, case)| Outcome::new(&case.saga_id, ItemResult::Skipped, why.clone()));
-    due.iter().copied().filter_map(describe).chain(later).collect()
+        later.map(|(_, case)| Outcome::new(&case.saga_id, ItemResult::Skipped, why.clone()));
+    due.iter()
+        .copied()
+        .filter_map(describe)
+        .chain(later)
+        .collect()
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
@@ -61,7 +84,9 @@ pub(super) async fn make(
             return Ok(());
         }
         lock.still_held().await?;
-        let Some(task) = task(definition, case) else { continue };
+        let Some(task) = task(definition, case) else {
+            continue;
+        };
         let repaired = repair::run(context, &task, why, questions).await?;
         case.repaired = Some(repaired);
     }
@@ -71,7 +96,10 @@ pub(super) async fn make(
 /// Builds the task for a case. A resumed repair keeps the invariant that it was started under.
 fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
     let chief = case.chief();
-    let by = By::Job { policy: case.policy(), overdue: case.overdue.is_some() };
+    let by = By::Job {
+        policy: case.policy(),
+        overdue: case.overdue.is_some(),
+    };
     let proposed = match case.proposal {
         Some(Proposal::Make(repair)) => Some(repair),
         Some(Proposal::NotUndone) => Some(Repair::Compensate),
@@ -83,5 +111,11 @@ fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
         }
         (_, repair) => (chief?.invariant.as_str(), repair?),
     };
-    Some(Task { definition, saga: case.saga.as_ref()?, invariant, repair, by })
+    Some(Task {
+        definition,
+        saga: case.saga.as_ref()?,
+        invariant,
+        repair,
+        by,
+    })
 }

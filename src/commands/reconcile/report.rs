@@ -22,9 +22,18 @@ pub(super) fn report(
     intent: Intent,
 ) -> Result<ExitStatus> {
     let applied = intent == Intent::Apply;
-    let count = |wanted: &str| found.cases.iter().filter(|case| proposed(case).0 == wanted).count();
+    let count = |wanted: &str| {
+        found
+            .cases
+            .iter()
+            .filter(|case| proposed(case).0 == wanted)
+            .count()
+    };
     let names = ["compensate", "complete", "record", "wait", "human"];
-    let mut summary: Summary = names.iter().map(|name| ((*name).to_owned(), json!(count(name)))).collect();
+    let mut summary: Summary = names
+        .iter()
+        .map(|name| ((*name).to_owned(), json!(count(name))))
+        .collect();
     for (name, number) in [
         ("left_out", found.left_out),
         ("asked", questions.asked),
@@ -42,7 +51,11 @@ pub(super) fn report(
         .cases
         .iter()
         .filter(|case| applied && (case.repaired.is_some() || case.is_repair()))
-        .map(|case| case.repaired.as_ref().map_or(ItemResult::Skipped, |repaired| repaired.outcome.result))
+        .map(|case| {
+            case.repaired
+                .as_ref()
+                .map_or(ItemResult::Skipped, |repaired| repaired.outcome.result)
+        })
         .collect();
     Ok(match super::status(&results) {
         ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
@@ -51,7 +64,12 @@ pub(super) fn report(
     })
 }
 
-fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliation, intent: Intent) {
+fn notes(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    found: &Reconciliation,
+    intent: Intent,
+) {
     let name = &definition.name;
     for (invariant, error) in &found.unchecked {
         let why = error.with_causes();
@@ -59,13 +77,22 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
             "no sagas can be repaired because invariant {invariant} could not be checked: {why}"
         ));
     }
-    for outcome in found.cases.iter().filter_map(|case| Some(&case.repaired.as_ref()?.outcome)) {
-        outcome
-            .warnings
-            .iter()
-            .for_each(|warning| context.console.warn(&format!("{}: {warning}", outcome.named)));
+    for outcome in found
+        .cases
+        .iter()
+        .filter_map(|case| Some(&case.repaired.as_ref()?.outcome))
+    {
+        outcome.warnings.iter().for_each(|warning| {
+            context
+                .console
+                .warn(&format!("{}: {warning}", outcome.named))
+        });
     }
-    let repairs = found.cases.iter().filter(|case| case.is_repair() && case.repaired.is_none()).count();
+    let repairs = found
+        .cases
+        .iter()
+        .filter(|case| case.is_repair() && case.repaired.is_none())
+        .count();
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
@@ -82,7 +109,11 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
         }
         _ => {}
     }
-    let human = found.cases.iter().filter(|case| proposed(case).0 == "human").count();
+    let human = found
+        .cases
+        .iter()
+        .filter(|case| proposed(case).0 == "human")
+        .count();
     if human > 0 {
         context.console.note(&format!(
             "{} manual review; list open findings with {}",
@@ -91,16 +122,27 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
         ));
     }
     for (count, what) in [
-        (found.left_out, "not examined; raise `--limit` to include more"),
-        (found.unknown, "not checked for delays because the id or a timestamp is missing"),
-        (found.not_yet_reported, "not in the ledger yet (changed after it was generated)"),
+        (
+            found.left_out,
+            "not examined; raise `--limit` to include more",
+        ),
+        (
+            found.unknown,
+            "not checked for delays because the id or a timestamp is missing",
+        ),
+        (
+            found.not_yet_reported,
+            "not in the ledger yet (changed after it was generated)",
+        ),
         (
             found.uncompared,
             "not compared with the ledger because of a missing amount, a missing timestamp or a duplicate id",
         ),
     ] {
         if count > 0 {
-            context.console.note(&format!("{} {what}", counted(count, "saga", "sagas")));
+            context
+                .console
+                .note(&format!("{} {what}", counted(count, "saga", "sagas")));
         }
     }
 }
@@ -117,11 +159,17 @@ fn proposed(case: &Case) -> (&'static str, Option<&str>) {
 }
 
 fn answers(case: &Case) -> Vec<String> {
-    case.answers.iter().map(|reply| format!("{} {}", reply.probe, reply.answer.name())).collect()
+    case.answers
+        .iter()
+        .map(|reply| format!("{} {}", reply.probe, reply.answer.name()))
+        .collect()
 }
 
 fn problems(case: &Case) -> Vec<String> {
-    case.problems.iter().map(|problem| problem.what.clone()).collect()
+    case.problems
+        .iter()
+        .map(|problem| problem.what.clone())
+        .collect()
 }
 
 pub(super) fn message(case: &Case) -> String {
@@ -129,8 +177,16 @@ pub(super) fn message(case: &Case) -> String {
         return repaired.outcome.message.clone();
     }
     let why = proposed(case).1.unwrap_or_default();
-    let parts = [problems(case).join(", "), answers(case).join(", "), why.to_owned()];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+    let parts = [
+        problems(case).join(", "),
+        answers(case).join(", "),
+        why.to_owned(),
+    ];
+    parts
+        .into_iter()
+        .filter(|part| !part.is_empty())
+        .collect::<Vec<_>>()
+        .join("; ")
 }
 
 pub static KIND: Kind<Case> = Kind {

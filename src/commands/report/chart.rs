@@ -22,25 +22,52 @@ pub(super) struct Layer<'a> {
 }
 
 /// Draws the layers, with a mark at each time of `changes`.
-pub(super) fn chart(window: &Window, layers: &[Layer<'_>], changes: &[Instant], clock: Clock) -> Html {
+pub(super) fn chart(
+    window: &Window,
+    layers: &[Layer<'_>],
+    changes: &[Instant],
+    clock: Clock,
+) -> Html {
     if layers.is_empty() {
         return Html::default();
     }
-    let sum = |period: usize| layers.iter().map(|layer| layer.series.periods[period]).sum::<i64>();
-    let peak = (0..window.edges.len() - 1).rev().max_by_key(|period| sum(*period)).unwrap_or(0);
+    let sum = |period: usize| {
+        layers
+            .iter()
+            .map(|layer| layer.series.periods[period])
+            .sum::<i64>()
+    };
+    let peak = (0..window.edges.len() - 1)
+        .rev()
+        .max_by_key(|period| sum(*period))
+        .unwrap_or(0);
     let most = sum(peak);
     if most == 0 {
-        return html!("<p class='empty'>None found in this period.{}</p>", outside(layers));
+        return html!(
+            "<p class='empty'>None found in this period.{}</p>",
+            outside(layers)
+        );
     }
     let keys: Html = layers
         .iter()
         .map(|layer| {
-            html!("<li><i class='{}'></i>{} <b>{}</b></li>", layer.colour, layer.name, layer.series.total())
+            html!(
+                "<li><i class='{}'></i>{} <b>{}</b></li>",
+                layer.colour,
+                layer.name,
+                layer.series.total()
+            )
         })
         .collect();
     let marks: Html = changes
         .iter()
-        .map(|time| html!("<circle cx='{}%' cy='{}' r='3.5'/>", x(window, *time), AXIS + 9.0))
+        .map(|time| {
+            html!(
+                "<circle cx='{}%' cy='{}' r='3.5'/>",
+                x(window, *time),
+                AXIS + 9.0
+            )
+        })
         .collect();
     html!(
         "<ul class='legend'>{0}{1}</ul><svg class='chart' height='166' role='img' aria-label='{2}'>\
@@ -64,7 +91,8 @@ pub(super) fn chart(window: &Window, layers: &[Layer<'_>], changes: &[Instant], 
 }
 
 fn x(window: &Window, time: Instant) -> f64 {
-    100.0 * time.since(window.since).unwrap_or_default().as_secs_f64() / window.length().as_secs_f64()
+    100.0 * time.since(window.since).unwrap_or_default().as_secs_f64()
+        / window.length().as_secs_f64()
 }
 
 fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html {
@@ -73,7 +101,10 @@ fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html 
         // Bars have a minimum width and height, so that a short period or a small count stays visible.
         let width = (x(window, edges[1]) - x(window, edges[0]) - 0.4).max(0.5);
         let mut top = AXIS;
-        for layer in layers.iter().filter(|layer| layer.series.periods[period] > 0) {
+        for layer in layers
+            .iter()
+            .filter(|layer| layer.series.periods[period] > 0)
+        {
             let count = layer.series.periods[period];
             let height = (HEIGHT * count as f64 / most as f64).max(1.5);
             top -= height;
@@ -105,12 +136,20 @@ fn axis(window: &Window, clock: Clock) -> Html {
             clock.format(time, if is_day { "%-d %b" } else { "%H:%M" }),
         )
     };
-    html!("<line x2='100%' y1='{0}' y2='{0}'/>{1}", AXIS, times.into_iter().map(label).collect::<Html>())
+    html!(
+        "<line x2='100%' y1='{0}' y2='{0}'/>{1}",
+        AXIS,
+        times.into_iter().map(label).collect::<Html>()
+    )
 }
 
 fn outside(layers: &[Layer<'_>]) -> Html {
     let before: i64 = layers.iter().map(|layer| layer.series.before).sum();
     let after: i64 = layers.iter().map(|layer| layer.series.after).sum();
-    let sides = [(before, "earlier"), (after, "later")].into_iter().filter(|(count, _)| *count > 0);
-    sides.map(|(count, when)| html!(" Not shown (stored {}): {}.", when, count)).collect()
+    let sides = [(before, "earlier"), (after, "later")]
+        .into_iter()
+        .filter(|(count, _)| *count > 0);
+    sides
+        .map(|(count, when)| html!(" Not shown (stored {}): {}.", when, count))
+        .collect()
 }

@@ -19,22 +19,29 @@ impl Clock {
 
     /// `24 Dec 2026, 22:00 UTC+01:00`.
     pub fn long(self, time: Instant) -> String {
-        self.format(time, "%-d %b %Y, %H:%M UTC%:z").replace("+00:00", "")
+        self.format(time, "%-d %b %Y, %H:%M UTC%:z")
+            .replace("+00:00", "")
     }
 
     pub fn window(self, window: &Window) -> String {
         let same = self.format(window.since, "%Y%z") == self.format(window.until, "%Y%z");
-        let since = if same { self.format(window.since, "%-d %b, %H:%M") } else { self.long(window.since) };
+        let since = if same {
+            self.format(window.since, "%-d %b, %H:%M")
+        } else {
+            self.long(window.since)
+        };
         format!("{since} to {}", self.long(window.until))
     }
 
     pub fn format(self, time: Instant, format: &str) -> String {
-        self.read(time).map_or_else(|| time.to_string(), |time| time.format(format).to_string())
+        self.read(time)
+            .map_or_else(|| time.to_string(), |time| time.format(format).to_string())
     }
 
     /// Seconds ahead of UTC.
     pub fn offset(self, time: Instant) -> i32 {
-        self.read(time).map_or(0, |time| time.offset().local_minus_utc())
+        self.read(time)
+            .map_or(0, |time| time.offset().local_minus_utc())
     }
 
     fn read(self, time: Instant) -> Option<DateTime<FixedOffset>> {

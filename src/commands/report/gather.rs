@@ -47,7 +47,9 @@ impl Report {
         let usual = context.store.limits().statement;
         let within = self.within.unwrap_or(usual.min(WITHIN));
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
-        context.store.limit_statements(within.max(Duration::from_millis(1)));
+        context
+            .store
+            .limit_statements(within.max(Duration::from_millis(1)));
         let incidents = self.read_services(context).await;
         context.store.limit_statements(usual);
         context.adopt_server_clock();
@@ -57,8 +59,13 @@ impl Report {
     async fn read_services(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
         let since = bound("--since", Some(self.since.clone()))?;
         let until = bound("--until", self.until.clone())?;
-        let services = context.store.read_each(async |tx| Ok((tx.capabilities().clone(), tx.now()))).await?;
-        let Some(&(_, now)) = services.first() else { return Ok(Vec::new()) };
+        let services = context
+            .store
+            .read_each(async |tx| Ok((tx.capabilities().clone(), tx.now())))
+            .await?;
+        let Some(&(_, now)) = services.first() else {
+            return Ok(Vec::new());
+        };
         let [since, until] = [since, until].map(|time| time.map_or(now, |time| time.fix(now)));
         let until = until.min(now);
         let window = &Window::new(since, until).ok_or_else(|| {
@@ -86,15 +93,22 @@ impl Report {
                 );
             }
             let deaths = reader
-                .read(Part::DeadLetters, "the dead letters", async |tx| incident::deaths(tx, window).await)
+                .read(Part::DeadLetters, "the dead letters", async |tx| {
+                    incident::deaths(tx, window).await
+                })
                 .await;
             let (tenants, customers) = reader.affected().await.unzip();
-            let mut sums = money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
+            let mut sums =
+                money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
             sums.extend(money::in_sagas(&mut reader, &context.settings, &mut summed).await);
             incidents.push(Incident {
                 service: found.service.clone(),
                 database: database.clone(),
-                profile: context.settings.profile.as_ref().map(|profile| profile.value.clone()),
+                profile: context
+                    .settings
+                    .profile
+                    .as_ref()
+                    .map(|profile| profile.value.clone()),
                 read_at,
                 window: window.clone(),
                 shared_dead_letters: found.dead_letters_in_public,
@@ -111,7 +125,9 @@ impl Report {
                 left_out: reader.gaps,
             });
         }
-        incidents.iter_mut().for_each(|incident| incident.redact(redactor));
+        incidents
+            .iter_mut()
+            .for_each(|incident| incident.redact(redactor));
         Ok(incidents)
     }
 }
@@ -139,7 +155,9 @@ impl Reader<'_> {
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
         let answer = self.store.read_of(self.service, work).await;
-        answer.map_err(|error| self.failed(part, what, Some(error.status()), &error.with_causes())).ok()
+        answer
+            .map_err(|error| self.failed(part, what, Some(error.status()), &error.with_causes()))
+            .ok()
     }
 
     pub fn failed(&mut self, part: Part, what: &str, status: Option<ExitStatus>, error: &str) {
@@ -155,22 +173,39 @@ impl Reader<'_> {
                 format!("Could not read {what}: {error}")
             }
             // Mask the error, because the server may quote a value from a row in it.
-            Some(_) => format!("Could not read {what}: {}", masked(&self.redactor.redact_text(error))),
+            Some(_) => format!(
+                "Could not read {what}: {}",
+                masked(&self.redactor.redact_text(error))
+            ),
         };
-        self.gaps.push(Gap { part, why, failed: status != Some(ExitStatus::Schema) });
+        self.gaps.push(Gap {
+            part,
+            why,
+            failed: status != Some(ExitStatus::Schema),
+        });
     }
 
     pub fn left_out(&mut self, part: Part, why: impl Into<String>) {
-        self.gaps.push(Gap { part, why: why.into(), failed: false });
+        self.gaps.push(Gap {
+            part,
+            why: why.into(),
+            failed: false,
+        });
     }
 
     async fn affected(&mut self) -> Option<(Largest<Affected>, Largest<Affected>)> {
         let window = self.window;
         let rows = self
-            .read(Part::Customers, "the customers", async |tx| incident::affected(tx, window, LISTED).await)
+            .read(Part::Customers, "the customers", async |tx| {
+                incident::affected(tx, window, LISTED).await
+            })
             .await?;
-        let (tenants, customers): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| row.customer.is_none());
-        let largest = |rows: Vec<Affected>| Largest { among: rows.first().map_or(0, |row| row.among), rows };
+        let (tenants, customers): (Vec<_>, Vec<_>) =
+            rows.into_iter().partition(|row| row.customer.is_none());
+        let largest = |rows: Vec<Affected>| Largest {
+            among: rows.first().map_or(0, |row| row.among),
+            rows,
+        };
         Some((largest(tenants), largest(customers)))
     }
 
@@ -178,29 +213,46 @@ impl Reader<'_> {
         let (window, mut tables) = (self.window, Vec::new());
         for table in WorkTable::ALL {
             let what = format!("the {} backlog", table.name());
-            let series =
-                self.read(Part::Backlog, &what, async |tx| incident::backlog(tx, window, table).await).await;
+            let series = self
+                .read(Part::Backlog, &what, async |tx| {
+                    incident::backlog(tx, window, table).await
+                })
+                .await;
             tables.extend(series.map(|series| (table, series)));
         }
         tables
     }
 
     async fn stuck(&mut self) -> Option<Stuck> {
-        let filter =
-            BlockedFilter { stalled: true, scan_limit: Some(self.within()), ..BlockedFilter::default() };
+        let filter = BlockedFilter {
+            stalled: true,
+            scan_limit: Some(self.within()),
+            ..BlockedFilter::default()
+        };
         let search = async |tx: &mut ReadTx<'_>| {
             let around = streams::circumstances(tx).await?;
             streams::blocked(tx, &filter, None, &around, CHARTED_STREAMS).await
         };
-        let found = self.read(Part::StuckStreams, "the stuck streams", search).await?;
+        let found = self
+            .read(Part::StuckStreams, "the stuck streams", search)
+            .await?;
         if !found.gaps.is_empty() {
-            self.failed(Part::StuckStreams, "all streams", Some(ExitStatus::Timeout), "");
+            self.failed(
+                Part::StuckStreams,
+                "all streams",
+                Some(ExitStatus::Timeout),
+                "",
+            );
         }
         // A stream that is stuck in several tables counts once, by its oldest message.
         let mut seen = BTreeSet::new();
-        let firsts =
-            found.lanes.iter().filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.head)));
-        let series = self.window.series(firsts.map(|lane| (self.window.period_of(lane.place.since), 1)));
+        let firsts = found
+            .lanes
+            .iter()
+            .filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.head)));
+        let series = self
+            .window
+            .series(firsts.map(|lane| (self.window.period_of(lane.place.since), 1)));
         if series.total() < found.streams.stuck || found.streams.more {
             let all = command!("stream blocked --stalled").of(self.service);
             self.left_out(
@@ -211,7 +263,10 @@ impl Reader<'_> {
                 ),
             );
         }
-        Some(Stuck { count: found.streams.stuck, series })
+        Some(Stuck {
+            count: found.streams.stuck,
+            series,
+        })
     }
 
     async fn errors(&mut self) -> Option<Largest<ErrorGroup>> {
@@ -220,7 +275,10 @@ impl Reader<'_> {
             older_than: Some(Bound::at(self.window.until)),
             ..MessageFilter::default()
         };
-        let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
+        let filter = DeadLetterFilter {
+            messages,
+            ..DeadLetterFilter::default()
+        };
         let found = self
             .read(Part::Errors, "the errors", async |tx| {
                 dead_letter_groups::groups(tx, &filter, LISTED, Details::default()).await
@@ -233,14 +291,21 @@ impl Reader<'_> {
             needs_decision: group.needs_decision,
             first_seen: group.oldest,
             last_seen: group.newest,
-            command: command!("dlq show {}", group.sample_id).of(self.service).line(),
+            command: command!("dlq show {}", group.sample_id)
+                .of(self.service)
+                .line(),
         });
-        Some(Largest { rows: rows.collect(), among: found.group_count })
+        Some(Largest {
+            rows: rows.collect(),
+            among: found.group_count,
+        })
     }
 
     async fn changes(&mut self) -> Option<Vec<Change>> {
-        let actions =
-            Action::ALL.iter().map(|action| action.name()).filter(|name| *name != Action::Look.name());
+        let actions = Action::ALL
+            .iter()
+            .map(|action| action.name())
+            .filter(|name| *name != Action::Look.name());
         let filter = OperationFilter {
             // A change of the whole database may name no service.
             services: vec![self.service.to_owned(), String::new()],
@@ -266,7 +331,9 @@ impl Reader<'_> {
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| Change {
             result: counts(&operation),
-            command: command!("audit show {}", operation.operation_id).of(self.service).line(),
+            command: command!("audit show {}", operation.operation_id)
+                .of(self.service)
+                .line(),
             operation_id: operation.operation_id,
             started_at: operation.ran_at(),
             actor: operation.ran_by().to_owned(),
@@ -285,14 +352,21 @@ impl Reader<'_> {
     async fn on_hold(&mut self, vitals: &Result<Vec<Vitals>>) -> Vec<Hold> {
         let service = self.service;
         let held = self
-            .read(Part::OnHold, "the held dead letters", async |tx| incident::held(tx, LISTED + 1).await)
+            .read(Part::OnHold, "the held dead letters", async |tx| {
+                incident::held(tx, LISTED + 1).await
+            })
             .await;
         let parked = self
-            .read(Part::OnHold, "the parked messages", async |tx| checks::parked(tx, LISTED + 1).await)
+            .read(Part::OnHold, "the parked messages", async |tx| {
+                checks::parked(tx, LISTED + 1).await
+            })
             .await;
         let (held, parked) = (held.unwrap_or_default(), parked.unwrap_or_default());
         if held.len().max(parked.len()) > LISTED as usize {
-            self.left_out(Part::OnHold, format!("Showing the latest {LISTED} holds and parks."));
+            self.left_out(
+                Part::OnHold,
+                format!("Showing the latest {LISTED} holds and parks."),
+            );
         }
         let held = held.iter().take(LISTED as usize).map(|(line, count)| {
             let decision = held::decision(line);
@@ -300,39 +374,68 @@ impl Reader<'_> {
                 what: counted(*count, "held dead letter", "held dead letters"),
                 actor: decision.map(|(_, actor, _)| actor.to_owned()),
                 since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
-                reason: decision.map_or(line.as_str(), |(.., reason)| reason).to_owned(),
-                command: command!("dlq list --status held-by-operator").of(service).line(),
+                reason: decision
+                    .map_or(line.as_str(), |(.., reason)| reason)
+                    .to_owned(),
+                command: command!("dlq list --status held-by-operator")
+                    .of(service)
+                    .line(),
             }
         });
-        let parked = parked.into_iter().take(LISTED as usize).map(|operation| Hold {
-            what: counted(operation.count, "parked message", "parked messages"),
-            actor: Some(operation.actor),
-            since: Some(operation.started_at),
-            reason: operation.reason,
-            command: command!("audit show {}", operation.operation_id).of(service).line(),
-        });
-        let own = vitals.iter().flatten().filter(|vitals| vitals.service == service);
-        let acknowledged = own.flat_map(|vitals| &vitals.findings).filter_map(|finding| {
-            let (by, terms) = finding.acknowledged.as_ref()?;
-            Some(Hold {
-                what: format!("Acknowledged until {}: {}", terms.until.rfc3339(), finding.message),
-                actor: Some(by.actor.clone()),
-                since: Some(terms.at),
-                reason: by.reason.clone(),
-                command: Command::new(&finding.command).of(service).line(),
-            })
-        });
+        let parked = parked
+            .into_iter()
+            .take(LISTED as usize)
+            .map(|operation| Hold {
+                what: counted(operation.count, "parked message", "parked messages"),
+                actor: Some(operation.actor),
+                since: Some(operation.started_at),
+                reason: operation.reason,
+                command: command!("audit show {}", operation.operation_id)
+                    .of(service)
+                    .line(),
+            });
+        let own = vitals
+            .iter()
+            .flatten()
+            .filter(|vitals| vitals.service == service);
+        let acknowledged = own
+            .flat_map(|vitals| &vitals.findings)
+            .filter_map(|finding| {
+                let (by, terms) = finding.acknowledged.as_ref()?;
+                Some(Hold {
+                    what: format!(
+                        "Acknowledged until {}: {}",
+                        terms.until.rfc3339(),
+                        finding.message
+                    ),
+                    actor: Some(by.actor.clone()),
+                    since: Some(terms.at),
+                    reason: by.reason.clone(),
+                    command: Command::new(&finding.command).of(service).line(),
+                })
+            });
         held.chain(parked).chain(acknowledged).collect()
     }
 
     fn needs(&mut self, vitals: &Result<Vec<Vitals>>) -> Option<Vec<Task>> {
         let services = vitals.as_ref().map_err(|error| {
-            self.failed(Part::Needs, "the checks", Some(error.status()), &error.with_causes())
+            self.failed(
+                Part::Needs,
+                "the checks",
+                Some(error.status()),
+                &error.with_causes(),
+            )
         });
-        let findings = &services.ok()?.iter().find(|vitals| vitals.service == self.service)?.findings;
+        let findings = &services
+            .ok()?
+            .iter()
+            .find(|vitals| vitals.service == self.service)?
+            .findings;
         for finding in needs::unknown(findings) {
-            let what =
-                format!("the result of {}", command!("check {name}", name = finding.name).of(self.service));
+            let what = format!(
+                "the result of {}",
+                command!("check {name}", name = finding.name).of(self.service)
+            );
             self.failed(Part::Needs, &what, finding.failed, &finding.message);
         }
         let tasks = needs::needs(findings).into_iter().map(|need| Task {

@@ -25,7 +25,10 @@ impl Markup for str {
     fn markup(&self) -> String {
         // Characters that hide or reorder text mislead in a browser as they do in a terminal.
         let text = escape_terminal(self).replace('&', "&amp;");
-        text.replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;").replace('\'', "&#39;")
+        text.replace('<', "&lt;")
+            .replace('>', "&gt;")
+            .replace('"', "&quot;")
+            .replace('\'', "&#39;")
     }
 }
 
@@ -60,5 +63,13 @@ pub(super) use html;
 /// A sentence in which backquotes mark code.
 pub(super) fn prose(text: &str) -> Html {
     let parts = text.split('`').zip([false, true].into_iter().cycle());
-    parts.map(|(part, code)| if code { html!("<code>{}</code>", part) } else { html!("{}", part) }).collect()
+    parts
+        .map(|(part, code)| {
+            if code {
+                html!("<code>{}</code>", part)
+            } else {
+                html!("{}", part)
+            }
+        })
+        .collect()
 }

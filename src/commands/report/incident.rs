@@ -94,7 +94,11 @@ pub struct Change {
 impl Change {
     /// A runbook counts its steps as items, and each step that changes something has its own record.
     pub fn items_changed(&self) -> i64 {
-        if self.action == Action::Runbook.name() { 0 } else { self.done }
+        if self.action == Action::Runbook.name() {
+            0
+        } else {
+            self.done
+        }
     }
 }
 
@@ -117,8 +121,16 @@ pub struct Hold {
 impl Hold {
     /// `3 held dead letters (maria: waiting for the fix)`.
     pub fn sentence(&self) -> String {
-        let actor = self.actor.as_ref().map(|actor| format!("{actor}: ")).unwrap_or_default();
-        let reason = if self.reason.is_empty() { "no reason recorded" } else { &self.reason };
+        let actor = self
+            .actor
+            .as_ref()
+            .map(|actor| format!("{actor}: "))
+            .unwrap_or_default();
+        let reason = if self.reason.is_empty() {
+            "no reason recorded"
+        } else {
+            &self.reason
+        };
         format!("{} ({actor}{reason})", self.what)
     }
 }
@@ -161,19 +173,36 @@ impl Incident {
     /// Redacts the texts that come from rows or from people, because a report is made to be shared.
     pub(super) fn redact(&mut self, redactor: &Redactor) {
         let mut texts: Vec<&mut String> = Vec::new();
-        for affected in self.tenants.iter_mut().chain(&mut self.customers).flat_map(|list| &mut list.rows) {
+        for affected in self
+            .tenants
+            .iter_mut()
+            .chain(&mut self.customers)
+            .flat_map(|list| &mut list.rows)
+        {
             texts.extend(affected.tenant.iter_mut().chain(&mut affected.customer));
         }
         for change in self.changes.iter_mut().flatten() {
-            texts.extend([&mut change.actor, &mut change.reason].into_iter().chain(&mut change.ticket));
+            texts.extend(
+                [&mut change.actor, &mut change.reason]
+                    .into_iter()
+                    .chain(&mut change.ticket),
+            );
         }
         for task in self.needs.iter_mut().flatten() {
             texts.extend([&mut task.text, &mut task.command]);
         }
         for hold in &mut self.on_hold {
-            texts.extend([&mut hold.what, &mut hold.reason].into_iter().chain(&mut hold.actor));
+            texts.extend(
+                [&mut hold.what, &mut hold.reason]
+                    .into_iter()
+                    .chain(&mut hold.actor),
+            );
         }
-        texts.extend(self.money.iter_mut().filter_map(|sum| sum.currency.as_mut()));
+        texts.extend(
+            self.money
+                .iter_mut()
+                .filter_map(|sum| sum.currency.as_mut()),
+        );
         texts.extend(self.left_out.iter_mut().map(|gap| &mut gap.why));
         for text in texts {
             *text = redactor.redact_text(text);
@@ -182,18 +211,24 @@ impl Incident {
 
     /// The name, such as `orders on shop`. The profile is added if it differs from both names.
     pub fn name(&self) -> String {
-        let profile = self.profile.as_ref().filter(|name| **name != self.service && **name != self.database);
+        let profile = self
+            .profile
+            .as_ref()
+            .filter(|name| **name != self.service && **name != self.database);
         let profile = profile.map(|name| format!(" ({name})")).unwrap_or_default();
         format!("{} on {}{profile}", self.service, self.database)
     }
 
     pub fn dead_letters(&self) -> Option<i64> {
-        self.deaths.as_ref().map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
+        self.deaths
+            .as_ref()
+            .map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
     }
 
     /// The unprocessed messages, if all tables could be read.
     pub fn unprocessed(&self) -> Option<i64> {
-        (!self.lacks(Part::Backlog)).then(|| self.backlog.iter().map(|(_, series)| series.total()).sum())
+        (!self.lacks(Part::Backlog))
+            .then(|| self.backlog.iter().map(|(_, series)| series.total()).sum())
     }
 
     pub fn lacks(&self, part: Part) -> bool {

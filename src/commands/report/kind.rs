@@ -22,16 +22,26 @@ struct Period {
 fn timeline(incident: &Incident) -> Rows {
     let edges = &incident.window.edges;
     let period = |number: usize| {
-        let (from, until) = (number.checked_sub(1).map(|edge| edges[edge]), edges.get(number).copied());
+        let (from, until) = (
+            number.checked_sub(1).map(|edge| edges[edge]),
+            edges.get(number).copied(),
+        );
         let count = |series: &Series| match (from, until) {
             (None, _) => series.before,
             (_, None) => series.after,
             _ => series.periods[number - 1],
         };
         let backlog = |wanted: WorkTable| {
-            incident.backlog.iter().find(|(table, _)| *table == wanted).map(|(_, series)| count(series))
+            incident
+                .backlog
+                .iter()
+                .find(|(table, _)| *table == wanted)
+                .map(|(_, series)| count(series))
         };
-        let deaths = incident.deaths.as_ref().filter(|_| from.is_some() && until.is_some());
+        let deaths = incident
+            .deaths
+            .as_ref()
+            .filter(|_| from.is_some() && until.is_some());
         Period {
             from,
             until,
@@ -63,34 +73,58 @@ const TIMELINE: &[Field<Period>] = &[
 ];
 
 const ERRORS: &[Field<ErrorGroup>] = &[
-    Column::new("signature", "the error signature; null if the error has no usable text")
-        .shows(|row| row.signature.clone().into()),
+    Column::new(
+        "signature",
+        "the error signature; null if the error has no usable text",
+    )
+    .shows(|row| row.signature.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
-    Column::new("needs_you", "how many of them need a decision").shows(|row| row.needs_decision.into()),
-    Column::new("first_seen", "when the first was dead-lettered").shows(|row| row.first_seen.into()),
+    Column::new("needs_you", "how many of them need a decision")
+        .shows(|row| row.needs_decision.into()),
+    Column::new("first_seen", "when the first was dead-lettered")
+        .shows(|row| row.first_seen.into()),
     Column::new("last_seen", "when the latest was dead-lettered").shows(|row| row.last_seen.into()),
-    Column::new("error", "the error type and message, with ids and numbers removed")
-        .shows(|row| row.error.clone().into()),
-    Column::new("command", "the command that shows the latest one").shows(|row| row.command.clone().into()),
+    Column::new(
+        "error",
+        "the error type and message, with ids and numbers removed",
+    )
+    .shows(|row| row.error.clone().into()),
+    Column::new("command", "the command that shows the latest one")
+        .shows(|row| row.command.clone().into()),
 ];
 
 const AFFECTED: &[Field<Affected>] = &[
-    Column::new("tenant", "the tenant in the message scope; null if there is none")
-        .shows(|row| row.tenant.clone().into()),
-    Column::new("customer", "the customer in the message scope; null in tenant totals")
-        .shows(|row| row.customer.clone().into()),
+    Column::new(
+        "tenant",
+        "the tenant in the message scope; null if there is none",
+    )
+    .shows(|row| row.tenant.clone().into()),
+    Column::new(
+        "customer",
+        "the customer in the message scope; null in tenant totals",
+    )
+    .shows(|row| row.customer.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
-    Column::new("not_recovered", "how many of them were not recovered").shows(|row| row.not_recovered.into()),
+    Column::new("not_recovered", "how many of them were not recovered")
+        .shows(|row| row.not_recovered.into()),
 ];
 
 const MONEY: &[Field<Sum>] = &[
-    Column::new("source", "dead-letters, not-recovered, open-sagas or stuck-sagas; they overlap")
-        .shows(|row| row.source.name().into()),
+    Column::new(
+        "source",
+        "dead-letters, not-recovered, open-sagas or stuck-sagas; they overlap",
+    )
+    .shows(|row| row.source.name().into()),
     Column::new("saga", "the kind of saga").shows(|row| row.saga.clone().into()),
-    Column::new("currency", "the currency; null if unknown").shows(|row| row.currency.clone().into()),
-    Column::new("amount", "the total, as an exact decimal string; null if unknown")
-        .shows(|row| row.amount.clone().into()),
-    Column::new("counted", "messages or sagas whose amount is in the sum").shows(|row| row.counted.into()),
+    Column::new("currency", "the currency; null if unknown")
+        .shows(|row| row.currency.clone().into()),
+    Column::new(
+        "amount",
+        "the total, as an exact decimal string; null if unknown",
+    )
+    .shows(|row| row.amount.clone().into()),
+    Column::new("counted", "messages or sagas whose amount is in the sum")
+        .shows(|row| row.counted.into()),
     Column::new("unknown", "messages or sagas without an amount").shows(|row| row.unknown.into()),
 ];
 
@@ -102,13 +136,20 @@ const CHANGES: &[Field<Change>] = &[
     Column::new("state", "its state, as in `audit list`").shows(|row| row.state.clone().into()),
     Column::new("result", "the results for its items").shows(|row| row.result.clone().into()),
     Column::new("done", "how many items were changed").shows(|row| row.done.into()),
-    Column::new("undone", "how many of them have since been undone; null if none")
-        .shows(|row| row.undone.into()),
-    Column::new("approval_skipped", "whether a required approval was skipped")
-        .shows(|row| row.approval_skipped.into()),
+    Column::new(
+        "undone",
+        "how many of them have since been undone; null if none",
+    )
+    .shows(|row| row.undone.into()),
+    Column::new(
+        "approval_skipped",
+        "whether a required approval was skipped",
+    )
+    .shows(|row| row.approval_skipped.into()),
     Column::new("reason", "the reason given").shows(|row| row.reason.clone().into()),
     Column::new("ticket", "the incident ticket").shows(|row| row.ticket.clone().into()),
-    Column::new("command", "the command that shows the operation").shows(|row| row.command.clone().into()),
+    Column::new("command", "the command that shows the operation")
+        .shows(|row| row.command.clone().into()),
 ];
 
 const NEEDS: &[Field<Task>] = &[
@@ -120,7 +161,8 @@ const NEEDS: &[Field<Task>] = &[
 
 const ON_HOLD: &[Field<Hold>] = &[
     Column::new("what", "what is on hold").shows(|row| row.what.clone().into()),
-    Column::new("actor", "who put it on hold; null if unknown").shows(|row| row.actor.clone().into()),
+    Column::new("actor", "who put it on hold; null if unknown")
+        .shows(|row| row.actor.clone().into()),
     Column::new("since", "when it was put on hold; null if unknown").shows(|row| row.since.into()),
     Column::new("reason", "their reason").shows(|row| row.reason.clone().into()),
     Column::new("command", "the command that shows it").shows(|row| row.command.clone().into()),
@@ -132,7 +174,8 @@ const LEFT_OUT: &[Field<Gap>] = &[
         "dead-letters, stuck-streams, backlog, errors, customers, money, changes, needs or on-hold",
     )
     .shows(|row| row.part.name().into()),
-    Column::new("failed", "whether reading failed, which sets exit code 3").shows(|row| row.failed.into()),
+    Column::new("failed", "whether reading failed, which sets exit code 3")
+        .shows(|row| row.failed.into()),
     Column::new("why", "what is missing and how to get it").shows(|row| row.why.clone().into()),
 ];
 

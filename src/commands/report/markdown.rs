@@ -8,16 +8,29 @@ use crate::view::short_error;
 
 pub(super) fn document(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
     let missing = missing.iter().map(|why| format!("> {}\n", text(why)));
-    missing.chain(incidents.iter().map(|incident| service(incident, clock))).collect::<Vec<_>>().join("\n")
+    missing
+        .chain(incidents.iter().map(|incident| service(incident, clock)))
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn service(incident: &Incident, clock: Clock) -> String {
-    let mut document =
-        format!("# Incident report: {}\n\n{}\n", text(&incident.name()), clock.window(&incident.window));
+    let mut document = format!(
+        "# Incident report: {}\n\n{}\n",
+        text(&incident.name()),
+        clock.window(&incident.window)
+    );
     let mut section =
         |title: &str, parts: &[Part], headings: &[&str], rows: Vec<Vec<String>>, empty: &str| {
-            let body = if rows.is_empty() { format!("{empty}\n") } else { table(headings, rows) };
-            let gaps = incident.left_out.iter().filter(|gap| parts.contains(&gap.part));
+            let body = if rows.is_empty() {
+                format!("{empty}\n")
+            } else {
+                table(headings, rows)
+            };
+            let gaps = incident
+                .left_out
+                .iter()
+                .filter(|gap| parts.contains(&gap.part));
             document += &format!("\n## {title}\n\n{body}");
             document.extend(gaps.map(|gap| format!("\n> {}\n", text(&gap.why))));
         };
@@ -37,7 +50,10 @@ fn service(incident: &Incident, clock: Clock) -> String {
     );
 
     let holds = incident.on_hold.iter().map(|hold| {
-        let since = hold.since.map(|since| clock.short(since)).unwrap_or_default();
+        let since = hold
+            .since
+            .map(|since| clock.short(since))
+            .unwrap_or_default();
         vec![
             text(&hold.what),
             text(hold.actor.as_deref().unwrap_or_default()),
@@ -58,10 +74,16 @@ fn service(incident: &Incident, clock: Clock) -> String {
         let remarks = [
             Some(change.result.clone()),
             (change.state != "settled").then(|| change.state.clone()),
-            change.approval_skipped.then(|| "approval skipped".to_owned()),
+            change
+                .approval_skipped
+                .then(|| "approval skipped".to_owned()),
             change.undone.map(|undone| format!("{undone} since undone")),
         ];
-        let ticket = change.ticket.as_ref().map(|ticket| format!(" ({ticket})")).unwrap_or_default();
+        let ticket = change
+            .ticket
+            .as_ref()
+            .map(|ticket| format!(" ({ticket})"))
+            .unwrap_or_default();
         vec![
             clock.short(change.started_at),
             text(&change.action),
@@ -71,7 +93,10 @@ fn service(incident: &Incident, clock: Clock) -> String {
             code(&change.operation_id.to_string()),
         ]
     });
-    let unchanged = none(incident.changes.is_some(), "No changes were recorded in this period.");
+    let unchanged = none(
+        incident.changes.is_some(),
+        "No changes were recorded in this period.",
+    );
     section(
         "Actions taken",
         &[Part::Changes],
@@ -80,47 +105,86 @@ fn service(incident: &Incident, clock: Clock) -> String {
         unchanged,
     );
 
-    let figures = summary::figures(incident).map(|Figure { label, value, detail }| {
-        (label, if detail.is_empty() { value } else { format!("{value} ({detail})") })
-    });
+    let figures = summary::figures(incident).map(
+        |Figure {
+             label,
+             value,
+             detail,
+         }| {
+            (
+                label,
+                if detail.is_empty() {
+                    value
+                } else {
+                    format!("{value} ({detail})")
+                },
+            )
+        },
+    );
     let figures = figures
         .into_iter()
         .chain(summary::facts(incident))
         .map(|(label, value)| vec![label.to_owned(), text(&value)]);
     section(
         "Impact",
-        &[Part::DeadLetters, Part::StuckStreams, Part::Backlog, Part::Money],
+        &[
+            Part::DeadLetters,
+            Part::StuckStreams,
+            Part::Backlog,
+            Part::Money,
+        ],
         &["Figure", "Value"],
         figures.collect(),
         "",
     );
 
-    let errors = incident.errors.iter().flat_map(|errors| &errors.rows).map(|group| {
-        let error = if group.error.is_empty() { "No error text" } else { short_error(&group.error) };
-        vec![
-            grouped(group.count),
-            grouped(group.needs_decision),
-            text(error),
-            clock.short(group.last_seen),
-            code(&group.command),
-        ]
-    });
-    let no_errors = none(incident.errors.is_some(), "No dead letters were found in this period.");
+    let errors = incident
+        .errors
+        .iter()
+        .flat_map(|errors| &errors.rows)
+        .map(|group| {
+            let error = if group.error.is_empty() {
+                "No error text"
+            } else {
+                short_error(&group.error)
+            };
+            vec![
+                grouped(group.count),
+                grouped(group.needs_decision),
+                text(error),
+                clock.short(group.last_seen),
+                code(&group.command),
+            ]
+        });
+    let no_errors = none(
+        incident.errors.is_some(),
+        "No dead letters were found in this period.",
+    );
     section(
         "Most frequent errors",
         &[Part::Errors],
-        &["Count:", "Need a decision:", "Error", "Last seen", "Example"],
+        &[
+            "Count:",
+            "Need a decision:",
+            "Error",
+            "Last seen",
+            "Example",
+        ],
         errors.collect(),
         no_errors,
     );
 
-    let tenants = incident.tenants.iter().flat_map(|tenants| &tenants.rows).map(|row| {
-        vec![
-            text(row.tenant.as_deref().unwrap_or("(no tenant)")),
-            grouped(row.count),
-            grouped(row.not_recovered),
-        ]
-    });
+    let tenants = incident
+        .tenants
+        .iter()
+        .flat_map(|tenants| &tenants.rows)
+        .map(|row| {
+            vec![
+                text(row.tenant.as_deref().unwrap_or("(no tenant)")),
+                grouped(row.count),
+                grouped(row.not_recovered),
+            ]
+        });
     let no_tenants = none(incident.tenants.is_some(), "None.");
     section(
         "Most affected tenants",

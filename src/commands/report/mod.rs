@@ -77,15 +77,21 @@ impl Report {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
         self.destination()?;
         let answers = fleet.ask(async |context| self.gather(context).await);
-        let incidents: Vec<Incident> = answers.into_iter().flat_map(|answer| answer.value).collect();
+        let incidents: Vec<Incident> = answers
+            .into_iter()
+            .flat_map(|answer| answer.value)
+            .collect();
         if is_rows(fleet.console.layout()) {
-            let report = Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
+            let report =
+                Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
             fleet.emit_recorded(report, Summary::new())?;
         }
         let missing = fleet
             .failures()
             .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()));
-        let missing: Vec<String> = missing.map(|text| Redactor::default().redact_text(&text)).collect();
+        let missing: Vec<String> = missing
+            .map(|text| Redactor::default().redact_text(&text))
+            .collect();
         if incidents.is_empty() {
             return Ok(Conclusion::from(ExitStatus::Ok).with_alert(alert(&[], &missing)));
         }
@@ -93,15 +99,34 @@ impl Report {
     }
 
     /// Writes the page if `--to` asks for it, and prints the summary for people. `missing` names databases that failed.
-    fn print(&self, console: &mut Console, incidents: &[Incident], missing: &[String]) -> Result<Conclusion> {
+    fn print(
+        &self,
+        console: &mut Console,
+        incidents: &[Incident],
+        missing: &[String],
+    ) -> Result<Conclusion> {
         let layout = console.layout();
-        let clock = if layout.absolute && !layout.local { Clock::Utc } else { Clock::Local };
+        let clock = if layout.absolute && !layout.local {
+            Clock::Utc
+        } else {
+            Clock::Local
+        };
         let (short, prints_markdown) = (is_summary(layout), layout.format == Format::Markdown);
         let width = layout.width.unwrap_or(usize::MAX);
         if let Some(mut file) = self.destination()? {
-            let extension = self.to.as_deref().and_then(Path::extension).unwrap_or_default();
-            let is_markdown = ["md", "markdown"].iter().any(|name| extension.eq_ignore_ascii_case(name));
-            let render = if is_markdown { markdown::document } else { page::page };
+            let extension = self
+                .to
+                .as_deref()
+                .and_then(Path::extension)
+                .unwrap_or_default();
+            let is_markdown = ["md", "markdown"]
+                .iter()
+                .any(|name| extension.eq_ignore_ascii_case(name));
+            let render = if is_markdown {
+                markdown::document
+            } else {
+                page::page
+            };
             file.write(&render(incidents, missing, clock))?;
             file.finish()?;
         }
@@ -110,8 +135,10 @@ impl Report {
         }
         if short {
             let several = incidents.len() + missing.len() > 1;
-            let texts: Vec<String> =
-                incidents.iter().map(|one| summary::text(one, clock, width, several)).collect();
+            let texts: Vec<String> = incidents
+                .iter()
+                .map(|one| summary::text(one, clock, width, several))
+                .collect();
             console.print(&texts.join("\n"))?;
         }
         let mut status = ExitStatus::Ok;
@@ -135,7 +162,10 @@ impl Report {
     }
 
     fn destination(&self) -> Result<Option<Destination>> {
-        self.to.as_deref().map(|path| Destination::create(path, self.force)).transpose()
+        self.to
+            .as_deref()
+            .map(|path| Destination::create(path, self.force))
+            .transpose()
     }
 }
 
@@ -143,22 +173,52 @@ impl Report {
 fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let mut alert = Alert::new("report", names.join(", "));
-    let problem = |state, text: String, command| Problem { key: None, state, count: 0, text, command };
-    alert.problems.extend(missing.iter().map(|why| problem(State::Unknown, why.clone(), None)));
+    let problem = |state, text: String, command| Problem {
+        key: None,
+        state,
+        count: 0,
+        text,
+        command,
+    };
+    alert.problems.extend(
+        missing
+            .iter()
+            .map(|why| problem(State::Unknown, why.clone(), None)),
+    );
     for (incident, name) in incidents.iter().zip(&names) {
-        let about = |text: &str| if names.len() > 1 { format!("{name}: {text}") } else { text.to_owned() };
+        let about = |text: &str| {
+            if names.len() > 1 {
+                format!("{name}: {text}")
+            } else {
+                text.to_owned()
+            }
+        };
         for task in incident.needs.iter().flatten() {
             let state = State::from_word(task.state).unwrap_or(State::Unknown);
-            alert.problems.push(problem(state, about(&task.text), Some(task.command.clone())));
+            alert.problems.push(problem(
+                state,
+                about(&task.text),
+                Some(task.command.clone()),
+            ));
         }
-        alert.problems.extend(incident.failures().map(|gap| problem(State::Unknown, about(&gap.why), None)));
-        alert
-            .notes
-            .extend(incident.on_hold.iter().map(|hold| about(&format!("On hold: {}", hold.sentence()))));
-        let figures = summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
+        alert.problems.extend(
+            incident
+                .failures()
+                .map(|gap| problem(State::Unknown, about(&gap.why), None)),
+        );
+        alert.notes.extend(
+            incident
+                .on_hold
+                .iter()
+                .map(|hold| about(&format!("On hold: {}", hold.sentence()))),
+        );
+        let figures =
+            summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
         alert.notes.push(about(&figures.join(". ")));
         let tenants = incident.tenants.iter().flat_map(|tenants| &tenants.rows);
-        alert.tenants.extend(tenants.filter_map(|row| Some((row.tenant.clone()?, row.not_recovered))));
+        alert
+            .tenants
+            .extend(tenants.filter_map(|row| Some((row.tenant.clone()?, row.not_recovered))));
     }
     alert
 }

@@ -25,8 +25,13 @@ pub(super) struct BodyPath(Vec<String>);
 impl BodyPath {
     /// Parses a path that is written as for `--where`.
     pub fn parse(text: &str) -> std::result::Result<Self, String> {
-        let clause = format!("{text}=").parse::<WhereClause>().ok().filter(|clause| clause.value.is_empty());
-        let mut path = clause.ok_or("expected keys separated by dots, such as `payload.total.amount`")?.path;
+        let clause = format!("{text}=")
+            .parse::<WhereClause>()
+            .ok()
+            .filter(|clause| clause.value.is_empty());
+        let mut path = clause
+            .ok_or("expected keys separated by dots, such as `payload.total.amount`")?
+            .path;
         match path[0].as_str() {
             "payload" => path[0] = "p".to_owned(),
             "body" => drop(path.remove(0)),
@@ -46,14 +51,28 @@ pub(super) async fn in_bodies(
         reader.left_out(Part::Money, NO_PATH);
         return Vec::new();
     };
-    let (window, amount, currency) = (reader.window, amount.0.clone(), currency.map(|path| path.0.clone()));
+    let (window, amount, currency) = (
+        reader.window,
+        amount.0.clone(),
+        currency.map(|path| path.0.clone()),
+    );
     let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
-    let rows = reader.read(Part::Money, "the amounts in dead letters", sum).await.unwrap_or_default();
+    let rows = reader
+        .read(Part::Money, "the amounts in dead letters", sum)
+        .await
+        .unwrap_or_default();
     if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
-        reader.left_out(Part::Money, "No dead letter has a number at the `--amount` path.");
+        reader.left_out(
+            Part::Money,
+            "No dead letter has a number at the `--amount` path.",
+        );
     }
     let sums = rows.into_iter().map(|row| Sum {
-        source: if row.not_recovered { Source::NotRecovered } else { Source::DeadLetters },
+        source: if row.not_recovered {
+            Source::NotRecovered
+        } else {
+            Source::DeadLetters
+        },
         saga: None,
         currency: row.currency,
         amount: row.amount,
@@ -70,11 +89,20 @@ type Identity = (String, String, Option<Instant>, Option<String>);
 /// every service.
 pub(super) type Summed = BTreeSet<Identity>;
 
-pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summed: &mut Summed) -> Vec<Sum> {
+pub(super) async fn in_sagas(
+    reader: &mut Reader<'_>,
+    settings: &Settings,
+    summed: &mut Summed,
+) -> Vec<Sum> {
     let definitions = match settings.sagas.known("which sagas there are") {
         Ok(known) => known.value.clone(),
         Err(error) => {
-            reader.failed(Part::Money, "the sagas", Some(error.status()), &error.with_causes());
+            reader.failed(
+                Part::Money,
+                "the sagas",
+                Some(error.status()),
+                &error.with_causes(),
+            );
             return Vec::new();
         }
     };
@@ -86,9 +114,14 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
         definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
         let name = &definition.name;
         let what = format!("the {name} sagas");
-        let found =
-            reader.read(Part::Money, &what, async |tx| of_kind(tx, &definition, until, summed).await).await;
-        let Some((found, unknown, repeated)) = found else { continue };
+        let found = reader
+            .read(Part::Money, &what, async |tx| {
+                of_kind(tx, &definition, until, summed).await
+            })
+            .await;
+        let Some((found, unknown, repeated)) = found else {
+            continue;
+        };
         if repeated > 0 {
             reader.left_out(
                 Part::Money,
@@ -96,7 +129,10 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
             );
         }
         if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
-            reader.left_out(Part::Money, format!("The `[saga.{name}]` query returns no `amount`."));
+            reader.left_out(
+                Part::Money,
+                format!("The `[saga.{name}]` query returns no `amount`."),
+            );
         }
         if unknown > 0 {
             reader.left_out(
@@ -118,16 +154,24 @@ async fn of_kind(
     until: Instant,
     summed: &mut Summed,
 ) -> Result<(Vec<Sum>, i64, i64)> {
-    let (now, mut open, mut stuck, mut unknown) = (tx.now(), Tally::default(), Tally::default(), 0_i64);
+    let (now, mut open, mut stuck, mut unknown) =
+        (tx.now(), Tally::default(), Tally::default(), 0_i64);
     let (mut added, mut repeated) = (Summed::new(), 0_i64);
     sagas::each(tx, definition, |saga| {
         if saga.started_at.is_some_and(|began| began >= until) {
             return;
         }
         unknown += i64::from(definition.standing(&saga).terminal().is_none());
-        let Some(judgement) = definition.judge(&saga, now) else { return };
+        let Some(judgement) = definition.judge(&saga, now) else {
+            return;
+        };
         let amount = saga.amount.map(|amount| amount.to_string());
-        let identity = (definition.name.clone(), saga.saga_id.clone(), saga.started_at, amount);
+        let identity = (
+            definition.name.clone(),
+            saga.saga_id.clone(),
+            saga.started_at,
+            amount,
+        );
         if summed.contains(&identity) {
             repeated += 1;
             return;
@@ -142,13 +186,18 @@ async fn of_kind(
     summed.append(&mut added);
     let mut sums = Vec::new();
     for (source, tally) in [(Source::OpenSagas, open), (Source::StuckSagas, stuck)] {
-        sums.extend(tally.at_risk.into_iter().map(|(currency, money)| Sum {
-            source,
-            saga: Some(definition.name.clone()),
-            currency,
-            amount: money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string()),
-            counted: money.sagas,
-            unknown: money.unknown,
+        sums.extend(tally.at_risk.into_iter().map(|(currency, money)| {
+            Sum {
+                source,
+                saga: Some(definition.name.clone()),
+                currency,
+                amount: money
+                    .amount
+                    .filter(|_| money.sagas > 0)
+                    .map(|amount| amount.to_string()),
+                counted: money.sagas,
+                unknown: money.unknown,
+            }
         }));
     }
     Ok((sums, unknown, repeated))

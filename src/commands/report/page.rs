@@ -16,12 +16,27 @@ pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> 
     let index = (incidents.len() + missing.len() > 1).then(|| {
         let links = numbered().map(|(number, incident)| {
             let (state, verdict) = summary::verdict(incident);
-            html!("<a class='verdict {}' href='#s{}'>{}: {}</a>", state, number, incident.name(), verdict)
+            html!(
+                "<a class='verdict {}' href='#s{}'>{}: {}</a>",
+                state,
+                number,
+                incident.name(),
+                verdict
+            )
         });
-        let links = links.chain(missing.iter().map(|text| html!("<p class='verdict unknown'>{}</p>", text)));
-        html!("<header><p class='kicker'>Services in this report</p>{}</header>", links.collect::<Html>())
+        let links = links.chain(
+            missing
+                .iter()
+                .map(|text| html!("<p class='verdict unknown'>{}</p>", text)),
+        );
+        html!(
+            "<header><p class='kicker'>Services in this report</p>{}</header>",
+            links.collect::<Html>()
+        )
     });
-    let services: Html = numbered().map(|(number, incident)| service(number, incident, clock)).collect();
+    let services: Html = numbered()
+        .map(|(number, incident)| service(number, incident, clock))
+        .collect();
     let page = html!(
         r#"<!DOCTYPE html>
 <html lang="en">
@@ -57,9 +72,17 @@ fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
         ("customers", "Customers", customers(incident)),
         ("money", "Money", money(incident)),
     ];
-    let links = sections.iter().map(|(id, title, _)| html!("<a href='#{}{}'>{}</a>", id, number, title));
+    let links = sections
+        .iter()
+        .map(|(id, title, _)| html!("<a href='#{}{}'>{}</a>", id, number, title));
     let bodies = sections.iter().map(|(id, title, body)| {
-        html!("<section id='{}{}'><h2>{}</h2>{}</section>\n", id, number, title, body)
+        html!(
+            "<section id='{}{}'><h2>{}</h2>{}</section>\n",
+            id,
+            number,
+            title,
+            body
+        )
     });
     html!(
         "<article id='s{}'><header><p class='kicker'>Incident report</p><h1>{}</h1><p>{} ({})</p>\
@@ -77,18 +100,32 @@ fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
 
 fn opening(number: i64, incident: &Incident) -> Html {
     let (state, verdict) = summary::verdict(incident);
-    let figures = summary::figures(incident).into_iter().map(|Figure { label, value, detail }| {
-        let class = if value == UNKNOWN { "value absent" } else { "value" };
-        html!(
-            "<div><dt>{}</dt><dd class='{}'>{}</dd><dd class='small'>{}</dd></div>",
-            label,
-            class,
-            value,
-            detail
-        )
-    });
+    let figures = summary::figures(incident).into_iter().map(
+        |Figure {
+             label,
+             value,
+             detail,
+         }| {
+            let class = if value == UNKNOWN {
+                "value absent"
+            } else {
+                "value"
+            };
+            html!(
+                "<div><dt>{}</dt><dd class='{}'>{}</dd><dd class='small'>{}</dd></div>",
+                label,
+                class,
+                value,
+                detail
+            )
+        },
+    );
     let facts = summary::facts(incident).into_iter().map(|(label, text)| {
-        html!("{}<dd>{}</dd>", (!label.is_empty()).then(|| html!("<dt>{}</dt>", label)), text)
+        html!(
+            "{}<dd>{}</dd>",
+            (!label.is_empty()).then(|| html!("<dt>{}</dt>", label)),
+            text
+        )
     });
     html!(
         "<a class='verdict {}' href='#left{}'>{}</a>{}{}<dl class='figures'>{}</dl><dl class='facts'>{}</dl>",
@@ -112,7 +149,12 @@ fn note(text: &str) -> Html {
 }
 
 fn gaps(incident: &Incident, part: Part) -> Html {
-    incident.left_out.iter().filter(|gap| gap.part == part).map(|gap| note(&gap.why)).collect()
+    incident
+        .left_out
+        .iter()
+        .filter(|gap| gap.part == part)
+        .map(|gap| note(&gap.why))
+        .collect()
 }
 
 /// Renders a list, or the sentence `empty` if there are no rows.
@@ -120,13 +162,21 @@ fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Ht
     if rows.is_empty() {
         return html!("<p class='empty'>{}</p>", empty);
     }
-    html!("<ol class='list {}'>{}</ol>", class, rows.iter().map(row).collect::<Html>())
+    html!(
+        "<ol class='list {}'>{}</ol>",
+        class,
+        rows.iter().map(row).collect::<Html>()
+    )
 }
 
 fn note_of_more(shown: usize, among: i64) -> Option<Html> {
     let more = among - shown as i64;
-    (more > 0)
-        .then(|| html!("<p class='small'>Top results by dead letter count. {} more not shown.</p>", more))
+    (more > 0).then(|| {
+        html!(
+            "<p class='small'>Top results by dead letter count. {} more not shown.</p>",
+            more
+        )
+    })
 }
 
 fn meter(count: i64, most: i64) -> Html {
@@ -156,16 +206,39 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
     };
     let deaths = incident.deaths.iter().flat_map(|deaths| {
         [
-            Layer { name: "not recovered", colour: "red", series: &deaths.not_recovered },
-            Layer { name: "recovered", colour: "pale", series: &deaths.recovered },
+            Layer {
+                name: "not recovered",
+                colour: "red",
+                series: &deaths.not_recovered,
+            },
+            Layer {
+                name: "recovered",
+                colour: "pale",
+                series: &deaths.recovered,
+            },
         ]
     });
-    let stuck =
-        incident.stuck.iter().map(|stuck| Layer { name: "stuck", colour: "amber", series: &stuck.series });
+    let stuck = incident.stuck.iter().map(|stuck| Layer {
+        name: "stuck",
+        colour: "amber",
+        series: &stuck.series,
+    });
     let backlog = incident.backlog.iter().map(|(table, series)| match table {
-        WorkTable::Outbox => Layer { name: "outbox", colour: "blue", series },
-        WorkTable::Inbox => Layer { name: "inbox", colour: "teal", series },
-        WorkTable::Perspective => Layer { name: "projections", colour: "pale", series },
+        WorkTable::Outbox => Layer {
+            name: "outbox",
+            colour: "blue",
+            series,
+        },
+        WorkTable::Inbox => Layer {
+            name: "inbox",
+            colour: "teal",
+            series,
+        },
+        WorkTable::Perspective => Layer {
+            name: "projections",
+            colour: "pale",
+            series,
+        },
     });
     html!(
         "<p class='about'>The database keeps no history of stuck streams or of the backlog. Those two charts show \
@@ -192,10 +265,21 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
 }
 
 fn errors(incident: &Incident, clock: Clock) -> Html {
-    let Some(errors) = &incident.errors else { return gaps(incident, Part::Errors) };
-    let most = errors.rows.iter().map(|group| group.count).max().unwrap_or(0);
+    let Some(errors) = &incident.errors else {
+        return gaps(incident, Part::Errors);
+    };
+    let most = errors
+        .rows
+        .iter()
+        .map(|group| group.count)
+        .max()
+        .unwrap_or(0);
     let row = |group: &ErrorGroup| {
-        let text = if group.error.is_empty() { "No error text" } else { short_error(&group.error) };
+        let text = if group.error.is_empty() {
+            "No error text"
+        } else {
+            short_error(&group.error)
+        };
         let waiting = counted(group.needs_decision, "needs a decision", "need a decision");
         html!(
             "<li><div><b class='count'>{}</b>{}</div><div><p>{}</p><p class='small'>{}{} to {}{}</p>\
@@ -203,16 +287,25 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
             group.count,
             meter(group.count, most),
             text,
-            (group.needs_decision > 0).then(|| html!("<span class='tag warning'>{}</span> ", waiting)),
+            (group.needs_decision > 0)
+                .then(|| html!("<span class='tag warning'>{}</span> ", waiting)),
             clock.short(group.first_seen),
             clock.short(group.last_seen),
-            group.signature.as_ref().map(|signature| html!(" · signature <code>{}</code>", signature)),
+            group
+                .signature
+                .as_ref()
+                .map(|signature| html!(" · signature <code>{}</code>", signature)),
             group.command,
         )
     };
     html!(
         "<p class='about'>Dead letters grouped by error signature, with ids, numbers and quoted values removed.</p>{}{}",
-        list("errors", &errors.rows, "No dead letters were found in this period.", row),
+        list(
+            "errors",
+            &errors.rows,
+            "No dead letters were found in this period.",
+            row
+        ),
         note_of_more(errors.rows.len(), errors.among),
     )
 }
@@ -221,8 +314,14 @@ fn customers(incident: &Incident) -> Html {
     html!(
         "<p class='about'>Tenants and customers with dead letters, based on each message's scope.</p>{}{}{}",
         gaps(incident, Part::Customers),
-        incident.tenants.as_ref().map(|tenants| affected("Tenant", tenants)),
-        incident.customers.as_ref().map(|customers| affected("Customer", customers)),
+        incident
+            .tenants
+            .as_ref()
+            .map(|tenants| affected("Tenant", tenants)),
+        incident
+            .customers
+            .as_ref()
+            .map(|customers| affected("Customer", customers)),
     )
 }
 
@@ -237,7 +336,11 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
     let rows = all.rows.iter().map(|row| {
         let name = match (&row.customer, &row.tenant) {
             (Some(customer), Some(tenant)) => {
-                html!("<bdi>{}</bdi> <span class='small'>in {}</span>", customer, tenant)
+                html!(
+                    "<bdi>{}</bdi> <span class='small'>in {}</span>",
+                    customer,
+                    tenant
+                )
             }
             (Some(name), None) | (None, Some(name)) => html!("<bdi>{}</bdi>", name),
             (None, None) => html!("<span class='small'>no tenant</span>"),
@@ -250,7 +353,11 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
             row.not_recovered
         )
     });
-    let named = all.rows.iter().filter(|row| row.tenant.is_some() || row.customer.is_some()).count();
+    let named = all
+        .rows
+        .iter()
+        .filter(|row| row.tenant.is_some() || row.customer.is_some())
+        .count();
     html!(
         "{}{}",
         table([title, "Dead letters", "Not recovered"], rows.collect()),
@@ -259,8 +366,15 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
 }
 
 fn table(headings: [&str; 3], rows: Html) -> Html {
-    let headings: Html = headings.iter().map(|heading| html!("<th>{}</th>", heading)).collect();
-    html!("<table><thead><tr>{}</tr></thead><tbody>{}</tbody></table>", headings, rows)
+    let headings: Html = headings
+        .iter()
+        .map(|heading| html!("<th>{}</th>", heading))
+        .collect();
+    html!(
+        "<table><thead><tr>{}</tr></thead><tbody>{}</tbody></table>",
+        headings,
+        rows
+    )
 }
 
 fn money(incident: &Incident) -> Html {
@@ -279,8 +393,15 @@ fn money(incident: &Incident) -> Html {
     };
     let tables = summary::by_source(incident).map(|sums| {
         let title = format!("In {}", summary::source(&sums[0]));
-        let unit = if sums[0].saga.is_some() { "Sagas" } else { "Messages" };
-        table([title.as_str(), unit, "No amount"], sums.iter().map(row).collect())
+        let unit = if sums[0].saga.is_some() {
+            "Sagas"
+        } else {
+            "Messages"
+        };
+        table(
+            [title.as_str(), unit, "No amount"],
+            sums.iter().map(row).collect(),
+        )
     });
     let about = html!(
         "<p class='about'>These amounts are affected, but not necessarily lost. The totals overlap, so don't add them. Each message \
@@ -298,8 +419,12 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
     let row = |change: &Change| {
         let tags = [
             (change.state != "settled").then(|| ("warning", change.state.clone())),
-            change.approval_skipped.then(|| ("critical", "approval skipped".to_owned())),
-            change.undone.map(|undone| ("unknown", format!("{undone} since undone"))),
+            change
+                .approval_skipped
+                .then(|| ("critical", "approval skipped".to_owned())),
+            change
+                .undone
+                .map(|undone| ("unknown", format!("{undone} since undone"))),
             change.ticket.clone().map(|ticket| ("unknown", ticket)),
         ];
         let tags = tags
@@ -335,9 +460,13 @@ fn holds(incident: &Incident, clock: Clock) -> Html {
         html!(
             "<li><div class='small'>{}</div><div><p><b>{}</b>{}</p>\
              <blockquote dir='auto'>{}</blockquote><code class='command quiet'>{}</code></div></li>\n",
-            hold.since.map(|since| clock.short(since)).unwrap_or_default(),
+            hold.since
+                .map(|since| clock.short(since))
+                .unwrap_or_default(),
             hold.what,
-            hold.actor.as_ref().map(|actor| html!(" by <bdi>{}</bdi>", actor)),
+            hold.actor
+                .as_ref()
+                .map(|actor| html!(" by <bdi>{}</bdi>", actor)),
             hold.reason,
             hold.command,
         )
@@ -360,7 +489,12 @@ fn tasks(incident: &Incident) -> Html {
     };
     html!(
         "<p class='about'>Current problems, regardless of when they started. Acknowledged checks are excluded.</p>{}{}",
-        list("steps", incident.needs.as_deref().unwrap_or_default(), &summary::verdict(incident).1, row),
+        list(
+            "steps",
+            incident.needs.as_deref().unwrap_or_default(),
+            &summary::verdict(incident).1,
+            row
+        ),
         gaps(incident, Part::Needs),
     )
 }

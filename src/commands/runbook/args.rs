@@ -39,7 +39,12 @@ pub struct RunbookArgs {
     alone: AloneFlags,
     /// Reason for the changes, for the audit log [default: from the file] [env: WHIZBANG_REASON]
     // The id differs from that of a change's `--reason`, which is required. This one may come from the file.
-    #[arg(long = "reason", id = "runbook_reason", value_name = "TEXT", help_heading = "Change")]
+    #[arg(
+        long = "reason",
+        id = "runbook_reason",
+        value_name = "TEXT",
+        help_heading = "Change"
+    )]
     reason: Option<String>,
     /// Ticket for the changes [default: from the file] [env: WHIZBANG_TICKET]
     #[arg(long, value_name = "TEXT", help_heading = "Change")]
@@ -81,9 +86,15 @@ impl RunbookArgs {
             return Ok(Some(ExitStatus::Ok));
         };
         for (number, step) in (1..).zip(&book.steps) {
-            let words: Vec<String> =
-                redact_argv(&step.run, &redactor).iter().map(|word| quote_argument(word)).collect();
-            console.note(&format!("  {number}. {}: whizbang {}", step.name, words.join(" ")));
+            let words: Vec<String> = redact_argv(&step.run, &redactor)
+                .iter()
+                .map(|word| quote_argument(word))
+                .collect();
+            console.note(&format!(
+                "  {number}. {}: whizbang {}",
+                step.name,
+                words.join(" ")
+            ));
         }
         console.note("use `--dry-run` instead of `--check` to preview its changes");
         Ok(Some(ExitStatus::Ok))
@@ -94,19 +105,33 @@ impl RunbookArgs {
     }
 
     /// Validates the steps against the command definitions in `program`, and runs them.
-    pub async fn run(self, context: &mut Context<'_>, program: clap::Command) -> Result<Conclusion> {
+    pub async fn run(
+        self,
+        context: &mut Context<'_>,
+        program: clap::Command,
+    ) -> Result<Conclusion> {
         let book = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
-            return Err(
-                Error::usage("a runbook can only run against one service").hint("pass a single `--schema`")
-            );
+            return Err(Error::usage("a runbook can only run against one service")
+                .hint("pass a single `--schema`"));
         }
         let book = self.with_reason_and_ticket(book, context)?;
-        let Some(_lock) = self.alone.lock(context, &[format!("runbook:{}", book.name)]).await? else {
+        let Some(_lock) = self
+            .alone
+            .lock(context, &[format!("runbook:{}", book.name)])
+            .await?
+        else {
             return Ok(ExitStatus::Ok.into());
         };
         let redactor = context.settings.redactor();
-        Steps { book: &book, dry_run: self.dry_run, yes: self.yes || book.yes, redactor }.run(context).await
+        Steps {
+            book: &book,
+            dry_run: self.dry_run,
+            yes: self.yes || book.yes,
+            redactor,
+        }
+        .run(context)
+        .await
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.
@@ -115,11 +140,24 @@ impl RunbookArgs {
         let of = |flag: &Option<String>, file: Option<String>, variable: Option<&String>| {
             flag.clone().or(file).or(variable.cloned())
         };
-        book.reason = of(&self.reason, book.reason, settings.reason.as_ref().map(|reason| &reason.value));
-        book.ticket = of(&self.ticket, book.ticket, settings.ticket.as_ref().map(|ticket| &ticket.value));
+        book.reason = of(
+            &self.reason,
+            book.reason,
+            settings.reason.as_ref().map(|reason| &reason.value),
+        );
+        book.ticket = of(
+            &self.ticket,
+            book.ticket,
+            settings.ticket.as_ref().map(|ticket| &ticket.value),
+        );
         for (name, text) in [("reason", &book.reason), ("ticket", &book.ticket)] {
-            if text.as_deref().is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-                return Err(Error::usage(format!("the {name} is empty or contains control characters")));
+            if text
+                .as_deref()
+                .is_some_and(|text| text.trim().is_empty() || contains_control(text))
+            {
+                return Err(Error::usage(format!(
+                    "the {name} is empty or contains control characters"
+                )));
             }
         }
         Ok(book)
@@ -127,11 +165,18 @@ impl RunbookArgs {
 }
 
 /// Passes the runbook's settings on to its steps.
-pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid>) -> Result<Launcher> {
+pub fn launcher(
+    context: &Context<'_>,
+    book: &Runbook,
+    parent: Option<uuid::Uuid>,
+) -> Result<Launcher> {
     let own = [
         ("WHIZBANG_REASON", book.reason.clone()),
         ("WHIZBANG_TICKET", book.ticket.clone()),
-        (PARENT_OPERATION, Some(parent.map(|parent| parent.to_string()).unwrap_or_default())),
+        (
+            PARENT_OPERATION,
+            Some(parent.map(|parent| parent.to_string()).unwrap_or_default()),
+        ),
     ];
     let output = &context.globals.output;
     let mut flags = Vec::new();
@@ -141,6 +186,9 @@ pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid
     if output.no_color {
         flags.push("--no-color");
     }
-    flags.extend(std::iter::repeat_n("--verbose", usize::from(output.verbose)));
+    flags.extend(std::iter::repeat_n(
+        "--verbose",
+        usize::from(output.verbose),
+    ));
     Launcher::new(flags, child_process::environment(context, own))
 }

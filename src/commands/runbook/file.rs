@@ -90,21 +90,29 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
             toml::Value::Array(values) => values,
             one => vec![one],
         };
-        let read = values.into_iter().map(|value| T::deserialize(value).map_err(serde::de::Error::custom));
+        let read = values
+            .into_iter()
+            .map(|value| T::deserialize(value).map_err(serde::de::Error::custom));
         read.collect::<std::result::Result<_, _>>().map(Self)
     }
 }
 
-fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Option<Duration>, D::Error> {
+fn duration<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    crate::domain::tools::time_input::parse_duration(&text).map(Some).map_err(serde::de::Error::custom)
+    crate::domain::tools::time_input::parse_duration(&text)
+        .map(Some)
+        .map_err(serde::de::Error::custom)
 }
 
 fn comparison<E: serde::de::Error>(value: &toml::Value) -> std::result::Result<Comparison, E> {
     match value {
         toml::Value::Integer(number) => Ok(Comparison::equal_to(*number)),
         toml::Value::String(text) => text.parse().map_err(E::custom),
-        _ => Err(E::custom("expected an integer or a comparison such as \">0\"")),
+        _ => Err(E::custom(
+            "expected an integer or a comparison such as \">0\"",
+        )),
     }
 }
 
@@ -118,7 +126,10 @@ fn comparisons<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<BTreeMap<String, Comparison>, D::Error> {
     let values = BTreeMap::<String, toml::Value>::deserialize(deserializer)?;
-    values.into_iter().map(|(key, value)| Ok((key, comparison(&value)?))).collect()
+    values
+        .into_iter()
+        .map(|(key, value)| Ok((key, comparison(&value)?)))
+        .collect()
 }
 
 /// A mistake in the file, with its byte offset.
@@ -136,17 +147,26 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     let file: RunbookFile = toml::from_str(&text).map_err(|cause| {
         let line = line_of(cause.span().map_or(0, |span| span.start));
         let written = text.lines().nth(line - 1).unwrap_or_default();
-        Error::config(format!("invalid runbook {shown}, line {line}: {}", abbreviate(cause.message())))
-            .hint(abbreviate(&suggest_fix(written)))
+        Error::config(format!(
+            "invalid runbook {shown}, line {line}: {}",
+            abbreviate(cause.message())
+        ))
+        .hint(abbreviate(&suggest_fix(written)))
     })?;
-    let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
+    let stem = || {
+        path.file_stem()
+            .map(|stem| stem.to_string_lossy().into_owned())
+            .unwrap_or_default()
+    };
     runbook(file, stem, &program).map_err(|all| {
         let mut descriptions = all
             .iter()
             .take(REPORTED_MISTAKES)
             .map(|Mistake { at, what }| format!("line {}: {}", line_of(*at), abbreviate(what)));
-        let first =
-            Error::config(format!("invalid runbook {shown}, {}", descriptions.next().unwrap_or_default()));
+        let first = Error::config(format!(
+            "invalid runbook {shown}, {}",
+            descriptions.next().unwrap_or_default()
+        ));
         descriptions.fold(first, |error, more| error.hint(format!("also {more}")))
     })
 }
@@ -154,13 +174,24 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
 /// Suggests how to fix a line, using the format description of its key.
 fn suggest_fix(line: &str) -> String {
     let key = line.split('=').next().unwrap_or_default().trim();
-    if let Some(toml::Value::String(words)) =
-        line.parse::<toml::Table>().ok().and_then(|mut table| table.remove("run"))
+    if let Some(toml::Value::String(words)) = line
+        .parse::<toml::Table>()
+        .ok()
+        .and_then(|mut table| table.remove("run"))
     {
-        return format!("use an array of arguments: {}", array(words.split_whitespace()));
+        return format!(
+            "use an array of arguments: {}",
+            array(words.split_whitespace())
+        );
     }
-    let known = FORMAT.lines().map(str::trim).find(|form| form.split('=').next().map(str::trim) == Some(key));
-    match known.and_then(|form| form.split_once("  ")).filter(|_| line.contains('=')) {
+    let known = FORMAT
+        .lines()
+        .map(str::trim)
+        .find(|form| form.split('=').next().map(str::trim) == Some(key));
+    match known
+        .and_then(|form| form.split_once("  "))
+        .filter(|_| line.contains('='))
+    {
         Some((form, meaning)) => format!("write it as {form} ({})", meaning.trim()),
         None if key.starts_with('[') => "start each step with a [[step]] line".to_owned(),
         None => format!(
@@ -173,7 +204,9 @@ fn suggest_fix(line: &str) -> String {
 
 /// Formats the words as a `run = [..]` line.
 fn array<'w>(words: impl Iterator<Item = &'w str>) -> String {
-    let words: Vec<String> = words.map(|word| serde_json::Value::from(word).to_string()).collect();
+    let words: Vec<String> = words
+        .map(|word| serde_json::Value::from(word).to_string())
+        .collect();
     format!("run = [{}]", words.join(", "))
 }
 
@@ -184,16 +217,23 @@ fn runbook(
 ) -> std::result::Result<Runbook, Vec<Mistake>> {
     let name = file.name.unwrap_or_else(stem);
     let mut wrong = Vec::new();
-    for (what, text) in
-        [("name", Some(&name)), ("reason", file.reason.as_ref()), ("ticket", file.ticket.as_ref())]
-    {
+    for (what, text) in [
+        ("name", Some(&name)),
+        ("reason", file.reason.as_ref()),
+        ("ticket", file.ticket.as_ref()),
+    ] {
         if text.is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-            wrong
-                .push(Mistake { at: 0, what: format!("the {what} is empty or contains control characters") });
+            wrong.push(Mistake {
+                at: 0,
+                what: format!("the {what} is empty or contains control characters"),
+            });
         }
     }
     if file.step.is_empty() {
-        wrong.push(Mistake { at: 0, what: "the file has no [[step]]".to_owned() });
+        wrong.push(Mistake {
+            at: 0,
+            what: "the file has no [[step]]".to_owned(),
+        });
     }
     let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
     for step in file.step {
@@ -204,9 +244,16 @@ fn runbook(
             let what = "a step has an empty name or a name with control characters".to_owned();
             wrong.push(Mistake { at: named_at, what });
         } else if before.contains(&name.as_str()) {
-            wrong.push(Mistake { at: named_at, what: format!("duplicate step name `{name}`") });
+            wrong.push(Mistake {
+                at: named_at,
+                what: format!("duplicate step name `{name}`"),
+            });
         }
-        let unknown = step.when.0.iter().filter(|condition| !before.contains(&condition.step.as_str()));
+        let unknown = step
+            .when
+            .0
+            .iter()
+            .filter(|condition| !before.contains(&condition.step.as_str()));
         wrong.extend(unknown.map(|condition| Mistake {
             at: named_at,
             what: format!(
@@ -215,7 +262,10 @@ fn runbook(
             ),
         }));
         let access = parse_command(&run, program).unwrap_or_else(|what| {
-            wrong.push(Mistake { at: run_at, what: format!("step `{name}` {what}") });
+            wrong.push(Mistake {
+                at: run_at,
+                what: format!("step `{name}` {what}"),
+            });
             StepAccess::default()
         });
         steps.push(Step {
@@ -232,7 +282,13 @@ fn runbook(
     if !wrong.is_empty() {
         return Err(wrong);
     }
-    Ok(Runbook { name, reason: file.reason, ticket: file.ticket, yes: file.yes, steps })
+    Ok(Runbook {
+        name,
+        reason: file.reason,
+        ticket: file.ticket,
+        yes: file.yes,
+        steps,
+    })
 }
 
 fn condition(file: ConditionFile) -> Condition {
@@ -247,25 +303,44 @@ fn condition(file: ConditionFile) -> Condition {
 /// Rejects an invalid command line, or one with flags that the runbook sets itself.
 ///
 /// Only the parser can say which command the words name, because flags may stand before and between them.
-fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result<StepAccess, String> {
+fn parse_command(
+    run: &[String],
+    program: &clap::Command,
+) -> std::result::Result<StepAccess, String> {
     match run {
         [name, rest @ ..] if name == "whizbang" => {
             let words = rest.iter().map(String::as_str);
             return Err(format!("must not start with `whizbang`: {}", array(words)));
         }
         [line] if line.contains(' ') => {
-            return Err(format!("must list each argument separately: {}", array(line.split_whitespace())));
+            return Err(format!(
+                "must list each argument separately: {}",
+                array(line.split_whitespace())
+            ));
         }
         _ => {}
     }
-    let argv = ["whizbang"].into_iter().chain(run.iter().map(String::as_str));
-    let matches = program.clone().try_get_matches_from(argv).map_err(|error| {
-        let text = error.render().to_string();
-        let line = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-        let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
-        let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
-        format!("has an invalid command: {}{tip}", line.strip_prefix("error: ").unwrap_or(line))
-    })?;
+    let argv = ["whizbang"]
+        .into_iter()
+        .chain(run.iter().map(String::as_str));
+    let matches = program
+        .clone()
+        .try_get_matches_from(argv)
+        .map_err(|error| {
+            let text = error.render().to_string();
+            let line = text
+                .lines()
+                .find(|line| !line.trim().is_empty())
+                .unwrap_or_default();
+            let tip = text
+                .lines()
+                .find_map(|line| line.trim().strip_prefix("tip: "));
+            let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
+            format!(
+                "has an invalid command: {}{tip}",
+                line.strip_prefix("error: ").unwrap_or(line)
+            )
+        })?;
     match matches.subcommand_name() {
         None => return Err("has an invalid command: no subcommand was given".to_owned()),
         Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
@@ -282,10 +357,14 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         || connection.all_schemas
         || connection.actor.is_some();
     if elsewhere {
-        return Err("sets a database, service or actor; set it for the whole runbook instead".to_owned());
+        return Err(
+            "sets a database, service or actor; set it for the whole runbook instead".to_owned(),
+        );
     }
     if globals.output.quick {
-        return Err("can't use --quick, because later steps must not depend on partial results".to_owned());
+        return Err(
+            "can't use --quick, because later steps must not depend on partial results".to_owned(),
+        );
     }
     if globals.output.format != Format::Table {
         return Err(
@@ -301,7 +380,11 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         true => (flag("dry_run") != Some(true)).then_some("--dry-run"),
         false => (flag("no_record") == Some(false)).then_some("--no-record"),
     };
-    Ok(StepAccess { changes, dry_run_flag, lacks_yes: changes && flag("yes") != Some(true) })
+    Ok(StepAccess {
+        changes,
+        dry_run_flag,
+        lacks_yes: changes && flag("yes") != Some(true),
+    })
 }
 
 #[cfg(test)]
@@ -311,8 +394,18 @@ mod tests {
 
     fn read_text(text: &str) -> std::result::Result<Runbook, String> {
         let file: RunbookFile = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-        let all = |all: Vec<Mistake>| all.into_iter().map(|wrong| wrong.what).collect::<Vec<_>>().join("; ");
-        runbook(file, || "stem".to_owned(), &<Cli as clap::CommandFactory>::command()).map_err(all)
+        let all = |all: Vec<Mistake>| {
+            all.into_iter()
+                .map(|wrong| wrong.what)
+                .collect::<Vec<_>>()
+                .join("; ")
+        };
+        runbook(
+            file,
+            || "stem".to_owned(),
+            &<Cli as clap::CommandFactory>::command(),
+        )
+        .map_err(all)
     }
 
     fn step(rest: &str) -> String {
@@ -325,7 +418,10 @@ mod tests {
             + "[[step]]\nname = \"b\"\nrun = [\"dlq\", \"list\", \"--failure-reason\", \"throttled\"]\nallow = 4\n\
                timeout = \"2m\"\nwhen = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";
         let book = read_text(&text).unwrap();
-        assert_eq!((book.name.as_str(), book.yes, book.steps.len()), ("stem", false, 2));
+        assert_eq!(
+            (book.name.as_str(), book.yes, book.steps.len()),
+            ("stem", false, 2)
+        );
         let step = &book.steps[1];
         assert_eq!(step.allow.iter().copied().collect::<Vec<_>>(), [4]);
         assert_eq!(step.timeout, Some(Duration::from_secs(120)));
@@ -342,7 +438,11 @@ mod tests {
             ("[[steps]]", "[[step]]"),
             ("color = 1", "runbook --example"),
         ] {
-            assert!(suggest_fix(line).contains(right), "{line}: {}", suggest_fix(line));
+            assert!(
+                suggest_fix(line).contains(right),
+                "{line}: {}",
+                suggest_fix(line)
+            );
         }
     }
 
@@ -354,16 +454,37 @@ mod tests {
             (step("timeout = \"soon\"\n"), "duration"),
             (step("when = { step = \"z\" }\n"), "not an earlier step"),
             (step("when = { step = \"a\" }\n"), "not an earlier step"),
-            (step("when = { step = \"a\", rows = \"many\" }\n"), "invalid comparison"),
+            (
+                step("when = { step = \"a\", rows = \"many\" }\n"),
+                "invalid comparison",
+            ),
             (step("allow = 300\n"), "300"),
             (step("output = \"xml\"\n"), "xml"),
             (step("") + &step(""), "duplicate step name `a`"),
-            ("[[step]]\nname = \" \"\nrun = [\"overview\"]\n".to_owned(), "empty name"),
-            ("[[step]]\nname = \"a\"\nrun = [\"overviev\"]\n".to_owned(), "invalid command"),
-            ("[[step]]\nname = \"a\"\nrun = []\n".to_owned(), "invalid command"),
-            ("[[step]]\nname = \"a\"\nrun = [\"dlq list\"]\n".to_owned(), "run = [\"dlq\", \"list\"]"),
-            ("[[step]]\nname = \"a\"\nrun = [\"whizbang\", \"find\"]\n".to_owned(), "run = [\"find\"]"),
-            ("[[step]]\nname = \"a\"\nrun = [\"overview\", \"--help\"]\n".to_owned(), "invalid command"),
+            (
+                "[[step]]\nname = \" \"\nrun = [\"overview\"]\n".to_owned(),
+                "empty name",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"overviev\"]\n".to_owned(),
+                "invalid command",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = []\n".to_owned(),
+                "invalid command",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"dlq list\"]\n".to_owned(),
+                "run = [\"dlq\", \"list\"]",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"whizbang\", \"find\"]\n".to_owned(),
+                "run = [\"find\"]",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"overview\", \"--help\"]\n".to_owned(),
+                "invalid command",
+            ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"runbook\", \"x\"]\n".to_owned(),
                 "which is not allowed in a runbook",
@@ -380,7 +501,10 @@ mod tests {
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"-o\", \"csv\"]\n".to_owned(),
                 "can't set an output format",
             ),
-            (format!("reason = \" \"\n{}", step("")), "the reason is empty"),
+            (
+                format!("reason = \" \"\n{}", step("")),
+                "the reason is empty",
+            ),
         ] {
             let found = read_text(&text).map(drop).unwrap_err();
             assert!(found.contains(wrong), "{text}\n{found}");

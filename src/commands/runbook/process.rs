@@ -31,29 +31,56 @@ pub struct Launcher {
 impl Launcher {
     pub fn new(flags: Vec<&'static str>, environment: Vec<(OsString, OsString)>) -> Result<Self> {
         let program = std::env::current_exe().map_err(|cause| {
-            Error::new(ExitStatus::Failed, "could not locate the whizbang executable").because(cause)
+            Error::new(
+                ExitStatus::Failed,
+                "could not locate the whizbang executable",
+            )
+            .because(cause)
         })?;
-        Ok(Self { program, flags, environment })
+        Ok(Self {
+            program,
+            flags,
+            environment,
+        })
     }
 
     /// Runs a step with extra flags until it ends or times out. Returns its result and any output that is not a report.
-    pub async fn run(&self, step: &Step, extra_flags: &[&str]) -> Result<(StepOutput, Option<String>)> {
+    pub async fn run(
+        &self,
+        step: &Step,
+        extra_flags: &[&str],
+    ) -> Result<(StepOutput, Option<String>)> {
         let mut command = Command::new(&self.program);
         // After `--`, our flags would be taken for values.
-        let end_of_flags = step.run.iter().position(|word| word == "--").unwrap_or(step.run.len());
+        let end_of_flags = step
+            .run
+            .iter()
+            .position(|word| word == "--")
+            .unwrap_or(step.run.len());
         let (words, values) = step.run.split_at(end_of_flags);
-        command.arg0(program()).args(words).args(extra_flags).args(&self.flags);
+        command
+            .arg0(program())
+            .args(words)
+            .args(extra_flags)
+            .args(&self.flags);
         if step.reports {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
             command.arg("--timeout").arg(duration::argument(timeout));
         }
-        command.args(values).env_clear().envs(self.environment.iter().map(|(name, value)| (name, value)));
+        command
+            .args(values)
+            .env_clear()
+            .envs(self.environment.iter().map(|(name, value)| (name, value)));
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         let cannot = |cause: std::io::Error| {
-            Error::new(ExitStatus::Failed, format!("could not run step `{}`", step.name)).because(cause)
+            Error::new(
+                ExitStatus::Failed,
+                format!("could not run step `{}`", step.name),
+            )
+            .because(cause)
         };
         let mut running = ChildGuard(command.spawn().map_err(cannot)?);
         let ended = async {
@@ -71,16 +98,27 @@ impl Launcher {
             None => Ok(ended.await),
         };
         let Ok(ended) = ended else {
-            let ran = StepOutput { exit: ExitStatus::Timeout as u8, ..StepOutput::default() };
+            let ran = StepOutput {
+                exit: ExitStatus::Timeout as u8,
+                ..StepOutput::default()
+            };
             return Ok((ran, Some("the step timed out and did not stop".to_owned())));
         };
         let (status, printed) = ended.map_err(cannot)?;
         // A process killed by a signal has no exit code.
-        let exit = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(ExitStatus::Failed as u8);
-        let report = step.reports.then(|| serde_json::from_slice::<Value>(&printed).ok()).flatten();
+        let exit = status
+            .code()
+            .and_then(|code| u8::try_from(code).ok())
+            .unwrap_or(ExitStatus::Failed as u8);
+        let report = step
+            .reports
+            .then(|| serde_json::from_slice::<Value>(&printed).ok())
+            .flatten();
         Ok(match report {
             Some(report) => {
-                let rows = report["data"].as_array().and_then(|rows| i64::try_from(rows.len()).ok());
+                let rows = report["data"]
+                    .as_array()
+                    .and_then(|rows| i64::try_from(rows.len()).ok());
                 (
                     StepOutput {
                         exit,
@@ -91,8 +129,12 @@ impl Launcher {
                 )
             }
             None => (
-                StepOutput { exit, ..StepOutput::default() },
-                Some(String::from_utf8_lossy(&printed).trim().to_owned()).filter(|text| !text.is_empty()),
+                StepOutput {
+                    exit,
+                    ..StepOutput::default()
+                },
+                Some(String::from_utf8_lossy(&printed).trim().to_owned())
+                    .filter(|text| !text.is_empty()),
             ),
         })
     }

@@ -22,11 +22,15 @@ pub struct Line {
 impl Line {
     /// The duration, cut to whole milliseconds.
     fn duration(&self) -> Option<Duration> {
-        self.took.map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)))
+        self.took
+            .map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)))
     }
 
     fn summary(&self) -> Option<Value> {
-        self.ran.as_ref().filter(|ran| !ran.summary.is_empty()).map(|ran| json!(ran.summary))
+        self.ran
+            .as_ref()
+            .filter(|ran| !ran.summary.is_empty())
+            .map(|ran| json!(ran.summary))
     }
 
     /// The result as it is stored in the operation's item.
@@ -49,30 +53,51 @@ pub static KIND: Kind<Line> = Kind {
             "done, skipped (a condition was not met), failed, or not-run (an earlier step failed)",
         )
         .shows(|step| step.result.name().into()),
-        Column::new("exit_code", "the command's exit code; null if it did not run")
-            .right()
-            .shows(|step| step.ran.as_ref().map(|ran| i32::from(ran.exit)).into()),
-        Column::new("duration", "how long it ran").spare().shows(|step| step.duration().into()),
-        Column::new("rows", "number of rows in its report; null if there was no report")
-            .right()
-            .shows(|step| step.ran.as_ref().and_then(|ran| ran.rows).into()),
-        Column::new("command", "the command it runs").spare().shows(|step| step.command.clone().into()),
-        Column::new("summary", "the summary of its report").wide().shows(|step| step.summary().into()),
-        Column::new("message", "why it was skipped or failed, or its output if that is not a report")
-            .whole()
-            .shows(|step| step.message.clone().into()),
+        Column::new(
+            "exit_code",
+            "the command's exit code; null if it did not run",
+        )
+        .right()
+        .shows(|step| step.ran.as_ref().map(|ran| i32::from(ran.exit)).into()),
+        Column::new("duration", "how long it ran")
+            .spare()
+            .shows(|step| step.duration().into()),
+        Column::new(
+            "rows",
+            "number of rows in its report; null if there was no report",
+        )
+        .right()
+        .shows(|step| step.ran.as_ref().and_then(|ran| ran.rows).into()),
+        Column::new("command", "the command it runs")
+            .spare()
+            .shows(|step| step.command.clone().into()),
+        Column::new("summary", "the summary of its report")
+            .wide()
+            .shows(|step| step.summary().into()),
+        Column::new(
+            "message",
+            "why it was skipped or failed, or its output if that is not a report",
+        )
+        .whole()
+        .shows(|step| step.message.clone().into()),
     ],
     id: "step",
     shape: Shape::List,
     summary: &[
         ("runbook", "its name"),
         ("dry_run", "whether changes were only previewed"),
-        ("operation_id", "the parent of the steps' operations; null if the runbook changes nothing"),
+        (
+            "operation_id",
+            "the parent of the steps' operations; null if the runbook changes nothing",
+        ),
         ("exit_code", "the worst exit code of its steps"),
         ("matched", "all steps"),
         ("done", "steps that ran"),
         ("skipped", "steps whose condition was not met"),
         ("failed", "steps that failed"),
-        ("pending", "steps that were not run, because an earlier one failed"),
+        (
+            "pending",
+            "steps that were not run, because an earlier one failed",
+        ),
     ],
 };

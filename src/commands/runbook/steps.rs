@@ -46,13 +46,20 @@ impl Steps<'_> {
         if let Some(request) = &request {
             context.store.begin_operation(request).await?;
         }
-        let launcher = launcher(context, self.book, request.as_ref().map(|request| request.operation_id))?;
+        let launcher = launcher(
+            context,
+            self.book,
+            request.as_ref().map(|request| request.operation_id),
+        )?;
         let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
         let mut exits = Vec::new();
         for (number, step) in (1..).zip(&self.book.steps) {
             let failed = lines.iter().any(|line| line.result == StepResult::Failed);
             let (line, exit) = match failed {
-                true => (self.line(step, StepResult::NotRun, None, None), ExitStatus::Ok),
+                true => (
+                    self.line(step, StepResult::NotRun, None, None),
+                    ExitStatus::Ok,
+                ),
                 false => self.step(context, &launcher, step, number, &lines).await,
             };
             exits.push(exit);
@@ -77,22 +84,40 @@ impl Steps<'_> {
 
     /// What `--notify` posts: the step that failed, with its command.
     fn alert(&self, context: &Context<'_>, lines: &[Line]) -> Alert {
-        let failed = self.book.steps.iter().zip(lines).filter(|(_, line)| line.result == StepResult::Failed);
+        let failed = self
+            .book
+            .steps
+            .iter()
+            .zip(lines)
+            .filter(|(_, line)| line.result == StepResult::Failed);
         let problems = failed.map(|(step, line)| {
-            let exit =
-                line.ran.as_ref().map(|ran| format!(" with exit code {}", ran.exit)).unwrap_or_default();
+            let exit = line
+                .ran
+                .as_ref()
+                .map(|ran| format!(" with exit code {}", ran.exit))
+                .unwrap_or_default();
             // The message of any other step is its output, which may contain a payload.
-            let why =
-                line.message.as_deref().filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
+            let why = line
+                .message
+                .as_deref()
+                .filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
             // Pasting `--fail-if-new` would write its file, or find nothing new.
             let repeatable = without_fail_if_new(step);
             let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
                 .iter()
                 .map(|word| quote_argument(word))
                 .collect();
-            let count = line.ran.as_ref().and_then(|ran| ran.rows).unwrap_or_default();
+            let count = line
+                .ran
+                .as_ref()
+                .and_then(|ran| ran.rows)
+                .unwrap_or_default();
             let text = match why {
-                Some(FOUND) => format!("Step `{}` found {}.", line.name, counted(count, "match", "matches")),
+                Some(FOUND) => format!(
+                    "Step `{}` found {}.",
+                    line.name,
+                    counted(count, "match", "matches")
+                ),
                 why => format!(
                     "Step `{}` failed{exit}. {}",
                     line.name,
@@ -108,14 +133,22 @@ impl Steps<'_> {
                 command: Some(Command::new(words.join(" ")).line()),
             }
         });
-        let subject = format!("{} on {}", self.book.name, context.settings.target.database.value);
-        Alert { problems: problems.collect(), ..Alert::new("runbook", subject) }
+        let subject = format!(
+            "{} on {}",
+            self.book.name, context.settings.target.database.value
+        );
+        Alert {
+            problems: problems.collect(),
+            ..Alert::new("runbook", subject)
+        }
     }
 
     fn request(&self, context: &Context<'_>) -> Result<Request> {
         let Some(reason) = self.book.reason.clone() else {
-            return Err(Error::usage("the runbook makes changes, so it needs a reason")
-                .hint("set `reason` in the file, pass `--reason TEXT`, or set WHIZBANG_REASON"));
+            return Err(
+                Error::usage("the runbook makes changes, so it needs a reason")
+                    .hint("set `reason` in the file, pass `--reason TEXT`, or set WHIZBANG_REASON"),
+            );
         };
         let steps: Vec<Value> = self
             .book
@@ -132,7 +165,12 @@ impl Steps<'_> {
             selection: json!({"runbook": self.book.name}),
             parameters: json!({"steps": steps}),
             argv: context.argv.clone(),
-            named: self.book.steps.iter().map(|step| step.name.clone()).collect(),
+            named: self
+                .book
+                .steps
+                .iter()
+                .map(|step| step.name.clone())
+                .collect(),
         })
     }
 
@@ -145,53 +183,82 @@ impl Steps<'_> {
         number: usize,
         before: &[Line],
     ) -> (Line, ExitStatus) {
-        let ran: BTreeMap<&str, &StepOutput> =
-            before.iter().filter_map(|line| Some((line.name.as_str(), line.ran.as_ref()?))).collect();
+        let ran: BTreeMap<&str, &StepOutput> = before
+            .iter()
+            .filter_map(|line| Some((line.name.as_str(), line.ran.as_ref()?)))
+            .collect();
         let mut as_if = None;
         for condition in &step.when {
             let effective = match self.dry_run
-                && self.book.steps.iter().any(|one| one.name == condition.step && one.access.changes)
+                && self
+                    .book
+                    .steps
+                    .iter()
+                    .any(|one| one.name == condition.step && one.access.changes)
             {
                 true => condition.of_preview(),
                 false => condition.clone(),
             };
             if effective != *condition {
-                as_if = Some(format!("previewed as if its condition on `{}` were met", condition.step));
+                as_if = Some(format!(
+                    "previewed as if its condition on `{}` were met",
+                    condition.step
+                ));
             }
             match effective.holds(ran.get(condition.step.as_str()).copied()) {
                 Ok(true) => {}
                 Ok(false) => {
                     let why = format!("its condition on `{}` was not met", condition.step);
-                    return (self.line(step, StepResult::Skipped, None, Some(why)), ExitStatus::Ok);
+                    return (
+                        self.line(step, StepResult::Skipped, None, Some(why)),
+                        ExitStatus::Ok,
+                    );
                 }
                 Err(unknown) => {
-                    return (self.line(step, StepResult::Failed, None, Some(unknown)), ExitStatus::Failed);
+                    return (
+                        self.line(step, StepResult::Failed, None, Some(unknown)),
+                        ExitStatus::Failed,
+                    );
                 }
             }
         }
-        context.console.note(&format!("step {number}/{}: {}", self.book.steps.len(), step.name));
+        context.console.note(&format!(
+            "step {number}/{}: {}",
+            self.book.steps.len(),
+            step.name
+        ));
         let mut extra_flags = Vec::new();
         extra_flags.extend(step.access.dry_run_flag.filter(|_| self.dry_run));
         extra_flags.extend((self.yes && step.access.lacks_yes).then_some("--yes"));
         let begun = Instant::now();
         let dry_step = self.dry_run.then(|| without_fail_if_new(step));
-        match launcher.run(dry_step.as_ref().unwrap_or(step), &extra_flags).await {
+        match launcher
+            .run(dry_step.as_ref().unwrap_or(step), &extra_flags)
+            .await
+        {
             Ok((ran, message)) => {
                 let exit = exit_of(step, &ran);
-                let result = if step.allows(&ran) { StepResult::Done } else { StepResult::Failed };
+                let result = if step.allows(&ran) {
+                    StepResult::Done
+                } else {
+                    StepResult::Failed
+                };
                 let failed = result == StepResult::Failed;
                 let message = match () {
                     () if failed && ran.only_skipped() => Some(SKIPPED.to_owned()),
                     () if failed && ran.exit == ExitStatus::Found as u8 => Some(FOUND.to_owned()),
                     () => message.or(as_if),
                 };
-                let line =
-                    Line { took: Some(begun.elapsed()), ..self.line(step, result, Some(ran), message) };
+                let line = Line {
+                    took: Some(begun.elapsed()),
+                    ..self.line(step, result, Some(ran), message)
+                };
                 (line, exit)
             }
-            Err(error) => {
-                (self.line(step, StepResult::Failed, None, Some(error.to_string())), error.status())
-            }
+            Err(error) => (
+                self.line(step, StepResult::Failed, None, Some(error.to_string())),
+                error.status(),
+            ),
         }
     }
 
@@ -203,7 +270,14 @@ impl Steps<'_> {
         message: Option<String>,
     ) -> Line {
         let command = redact_argv(&step.run, &self.redactor).join(" ");
-        Line { name: step.name.clone(), result, command, ran, took: None, message }
+        Line {
+            name: step.name.clone(),
+            result,
+            command,
+            ran,
+            took: None,
+            message,
+        }
     }
 
     fn report(
@@ -219,7 +293,12 @@ impl Steps<'_> {
         summary.insert("dry_run".to_owned(), json!(self.dry_run));
         summary.insert("operation_id".to_owned(), json!(operation));
         summary.insert("exit_code".to_owned(), json!(exit as u8));
-        summary.extend(tally.fields().into_iter().map(|(key, value)| (key.to_owned(), value)));
+        summary.extend(
+            tally
+                .fields()
+                .into_iter()
+                .map(|(key, value)| (key.to_owned(), value)),
+        );
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
         let nothing_to_say = context.globals.output.quiet && exit == ExitStatus::Ok;
         if nothing_to_say && context.console.layout().is_for_people() {
@@ -255,9 +334,16 @@ fn without_fail_if_new(step: &Step) -> Step {
             words.next();
         }
         let remembers = word.split('=').next() == Some("--fail-if-new");
-        run.push(if remembers { "--fail-if-found".to_owned() } else { word.clone() });
+        run.push(if remembers {
+            "--fail-if-found".to_owned()
+        } else {
+            word.clone()
+        });
     }
-    Step { run, ..step.clone() }
+    Step {
+        run,
+        ..step.clone()
+    }
 }
 
 fn outcome(line: &Line) -> Outcome {

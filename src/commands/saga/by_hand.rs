@@ -54,8 +54,10 @@ impl ByHand {
         let why = changes::reason(context, &self.change)?;
         let step = OneStep::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
-        let starts_program =
-            definition.probes.iter().any(|probe| matches!(probe.call.what, Callee::Command(_)));
+        let starts_program = definition
+            .probes
+            .iter()
+            .any(|probe| matches!(probe.call.what, Callee::Command(_)));
         if starts_program && context.fleet_member().is_some() {
             context.console.note("the saga was found, but the repair was not checked because --fleet doesn't run external probe commands");
             return Ok(Previewed::ready(1).into());
@@ -69,26 +71,46 @@ impl ByHand {
                 let known = repairs::of_sagas(tx, &definition.name, Some(&ids)).await?;
                 let service = tx.capabilities().service.clone();
                 let found = findings::named(tx, std::slice::from_ref(&service), &[], &ids).await?;
-                let open = |one: &&Finding| one.is_open() && one.saga.as_ref() == Some(&definition.name);
+                let open =
+                    |one: &&Finding| one.is_open() && one.saga.as_ref() == Some(&definition.name);
                 let invariants = found.iter().filter(open).map(|one| one.invariant.clone());
-                let needs_approval = approvals::needed(tx, repair.action(), environment.as_deref()).await?;
-                Ok((service, known, invariants.collect::<Vec<_>>(), needs_approval))
+                let needs_approval =
+                    approvals::needed(tx, repair.action(), environment.as_deref()).await?;
+                Ok((
+                    service,
+                    known,
+                    invariants.collect::<Vec<_>>(),
+                    needs_approval,
+                ))
             })
             .await?;
-        let overdue = definition.judge(&saga, context.now()).is_some_and(|judgement| judgement.late());
+        let overdue = definition
+            .judge(&saga, context.now())
+            .is_some_and(|judgement| judgement.late());
         let invariant = self
             .invariant
             .clone()
             .unwrap_or_else(|| choose_invariant(&definition, &known, repair, &invariant, overdue));
         let by = By::Person { again: self.again };
-        let task = Task { definition: &definition, saga: &saga, invariant: &invariant, repair, by };
+        let task = Task {
+            definition: &definition,
+            saga: &saga,
+            invariant: &invariant,
+            repair,
+            by,
+        };
         let mut questions = Questions::at(RATE);
         let plan = plan(context, &task, &service, &known, &mut questions).await?;
-        let (is_ready, mut recorded) =
-            (plan.result == ItemResult::Pending, task.recorded(&task.key(service.clone())));
+        let (is_ready, mut recorded) = (
+            plan.result == ItemResult::Pending,
+            task.recorded(&task.key(service.clone())),
+        );
         recorded.revision = Some(saga.revision());
         let can_be_planned = match needs_approval && !is_ready {
-            true => Err(Error::conflict(format!("nothing was planned: {}", plan.message))),
+            true => Err(Error::conflict(format!(
+                "nothing was planned: {}",
+                plan.message
+            ))),
             false => Ok(()),
         };
         let conclusion = step
@@ -115,15 +137,23 @@ impl ByHand {
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
-        let definitions = self.sagas.definitions_in_fleet(context, Some(Source::Configured)).await?;
+        let definitions = self
+            .sagas
+            .definitions_in_fleet(context, Some(Source::Configured))
+            .await?;
         let (mut found, _, status) =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {
             1 => Ok(found.swap_remove(0)),
             // A query that failed may hide the saga.
-            0 if status != ExitStatus::Ok => Err(Error::conflict(repair::not_one(&self.id, &[]).to_string())),
+            0 if status != ExitStatus::Ok => {
+                Err(Error::conflict(repair::not_one(&self.id, &[]).to_string()))
+            }
             _ => {
-                let kinds: Vec<String> = found.into_iter().map(|found| found.definition.name).collect();
+                let kinds: Vec<String> = found
+                    .into_iter()
+                    .map(|found| found.definition.name)
+                    .collect();
                 Err(repair::not_one(&self.id, &kinds))
             }
         }
@@ -135,24 +165,55 @@ impl ByHand {
 /// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then stays valid. Fails
 /// with declined (5) if the approval has been used already.
 pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
-    let RepairOptions { saga: name, saga_id, invariant, repair, version, revision, again, .. } =
-        recorded::options(&request.parameters)?;
+    let RepairOptions {
+        saga: name,
+        saga_id,
+        invariant,
+        repair,
+        version,
+        revision,
+        again,
+        ..
+    } = recorded::options(&request.parameters)?;
     let (name, saga_id, invariant) = (name.as_str(), saga_id.as_str(), invariant.as_str());
     let repair = Repair::named(&repair).ok_or_else(|| {
-        Error::schema(format!("this version of whizbang doesn't support the repair '{repair}'"))
+        Error::schema(format!(
+            "this version of whizbang doesn't support the repair '{repair}'"
+        ))
     })?;
-    let definitions = SagaFlags::from(name).definitions(context, Some(Source::Configured)).await?;
+    let definitions = SagaFlags::from(name)
+        .definitions(context, Some(Source::Configured))
+        .await?;
     let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
-    let Some(SagaWithDefinition { definition, mut saga }) = found.pop() else {
+    let Some(SagaWithDefinition {
+        definition,
+        mut saga,
+    }) = found.pop()
+    else {
         return Err(repair::not_one(saga_id, &[]));
     };
     // The approval covers this version only, so the repair does not start if the saga has changed since.
     saga.version = version;
     let by = By::Person { again };
-    let task = Task { definition: &definition, saga: &saga, invariant, repair, by };
-    let planned = Request { named: vec![saga_id.to_owned()], ..request.clone() };
-    let repaired =
-        repair::run_planned(context, &task, &planned, revision.as_deref(), &mut Questions::at(RATE)).await?;
+    let task = Task {
+        definition: &definition,
+        saga: &saga,
+        invariant,
+        repair,
+        by,
+    };
+    let planned = Request {
+        named: vec![saga_id.to_owned()],
+        ..request.clone()
+    };
+    let repaired = repair::run_planned(
+        context,
+        &task,
+        &planned,
+        revision.as_deref(),
+        &mut Questions::at(RATE),
+    )
+    .await?;
     finish(context, &definition, request.action, repaired).await
 }
 
@@ -163,18 +224,26 @@ async fn finish(
     action: Action,
     repaired: Repaired,
 ) -> Result<Conclusion> {
-    let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
+    let service = context
+        .store
+        .read(async |tx| Ok(tx.capabilities().service.clone()))
+        .await?;
     book::failed_compensations(context, definition, &service).await?;
     if repaired.outcome.result == ItemResult::Done {
         let saga_id = &repaired.outcome.named;
-        let (found, _) =
-            context.store.read(async |tx| findings::of_saga(tx, &definition.name, saga_id).await).await?;
+        let (found, _) = context
+            .store
+            .read(async |tx| findings::of_saga(tx, &definition.name, saga_id).await)
+            .await?;
         if found.iter().any(Finding::is_open) {
             refresh_findings(context, definition, &service).await;
         }
     }
     let status = repair::status(&[repaired.outcome.result]);
-    let settled = Settled { operation_id: repaired.operation_id, outcomes: vec![repaired.outcome] };
+    let settled = Settled {
+        operation_id: repaired.operation_id,
+        outcomes: vec![repaired.outcome],
+    };
     Ok(OneStep::report(context, action, &settled)?.with_status(status))
 }
 
@@ -190,7 +259,9 @@ fn choose_invariant(
     overdue: bool,
 ) -> String {
     let same = || known.iter().rev().filter(|known| known.repair == repair);
-    let begun = same().find(|known| known.state.is_open()).or_else(|| same().next());
+    let begun = same()
+        .find(|known| known.state.is_open())
+        .or_else(|| same().next());
     match (begun, findings) {
         (Some(begun), _) => begun.invariant.clone(),
         (None, [finding]) => finding.clone(),
@@ -208,12 +279,20 @@ async fn plan(
     questions: &mut Questions,
 ) -> Result<Outcome> {
     let key: Key = task.key(service.to_owned());
-    let replies = questions.ask_all(context, task.definition, &key.saga_id).await?;
-    let refusal = task.call().err().or_else(|| task.before(known, key.id()).err());
+    let replies = questions
+        .ask_all(context, task.definition, &key.saga_id)
+        .await?;
+    let refusal = task
+        .call()
+        .err()
+        .or_else(|| task.before(known, key.id()).err());
     let refusal = refusal.or_else(|| task.objection(&replies));
     let pending = match (task.repair, &refusal) {
         (Repair::Compensate, None) => {
-            context.store.read(async |tx| hold::look(tx, task.definition, task.saga).await).await?
+            context
+                .store
+                .read(async |tx| hold::look(tx, task.definition, task.saga).await)
+                .await?
         }
         _ => Ok(hold::Pending::default()),
     };
@@ -223,17 +302,25 @@ async fn plan(
         Some(Refusal { code, why }) => (ItemResult::Skipped, Some(code.to_owned()), why),
         None => (ItemResult::Pending, None, effect(task, count, &replies)),
     };
-    Ok(Outcome { code, ..Outcome::new(key.saga_id, result, message) })
+    Ok(Outcome {
+        code,
+        ..Outcome::new(key.saga_id, result, message)
+    })
 }
 
 fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> String {
-    let answers: Vec<String> =
-        replies.iter().map(|reply| format!("{} {}", reply.probe, reply.answer)).collect();
+    let answers: Vec<String> = replies
+        .iter()
+        .map(|reply| format!("{} {}", reply.probe, reply.answer))
+        .collect();
     let held = match pending {
         0 => String::new(),
         1 => "; 1 of its messages will be held first".to_owned(),
         count => format!("; {count} of its messages will be held first"),
     };
     let (repair, saga, invariant) = (task.repair, &task.definition.name, task.invariant);
-    format!("{repair} {saga} for {invariant}; currently {}{held}", answers.join(", "))
+    format!(
+        "{repair} {saga} for {invariant}; currently {}{held}",
+        answers.join(", ")
+    )
 }

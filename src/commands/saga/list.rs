@@ -39,7 +39,10 @@ impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions_in_fleet(context, None).await?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
-        let (since, until) = (bound("--since", self.since.clone())?, bound("--until", self.until.clone())?);
+        let (since, until) = (
+            bound("--since", self.since.clone())?,
+            bound("--until", self.until.clone())?,
+        );
         let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);
         let by_time = since.is_some() || until.is_some();
         let status = sources::each(context, &definitions, |definition, saga, now| {
@@ -48,15 +51,25 @@ impl List {
                 undated += u64::from(self.passes(&saga, standing));
                 return;
             }
-            let is_recent =
-                since.as_ref().is_none_or(|since| saga.started_at.is_some_and(|at| at > since.fix(now)));
-            let is_old =
-                until.as_ref().is_none_or(|until| saga.started_at.is_some_and(|at| at < until.fix(now)));
+            let is_recent = since
+                .as_ref()
+                .is_none_or(|since| saga.started_at.is_some_and(|at| at > since.fix(now)));
+            let is_old = until
+                .as_ref()
+                .is_none_or(|until| saga.started_at.is_some_and(|at| at < until.fix(now)));
             if is_recent && is_old && self.passes(&saga, standing) {
                 matched += 1;
                 odd += u64::from(!saga.odd.is_empty());
                 let place = place(definition, &saga);
-                collector.take(place, SagaRow { kind: definition.name.clone(), saga, standing, details: () });
+                collector.take(
+                    place,
+                    SagaRow {
+                        kind: definition.name.clone(),
+                        saga,
+                        standing,
+                        details: (),
+                    },
+                );
             }
         })
         .await?;
@@ -64,17 +77,26 @@ impl List {
         let count = collector.print(context, &KIND, &summary)?;
         sources::note_odd(context, odd);
         if undated > 0 {
-            context
-                .console
-                .note(&format!("excluded {} with an unknown start time", counted(undated, "saga", "sagas")));
+            context.console.note(&format!(
+                "excluded {} with an unknown start time",
+                counted(undated, "saga", "sagas")
+            ));
         }
-        Ok(if status == ExitStatus::Ok { self.page.status(context, count) } else { status })
+        Ok(if status == ExitStatus::Ok {
+            self.page.status(context, count)
+        } else {
+            status
+        })
     }
 
     fn passes(&self, saga: &Saga, standing: Standing) -> bool {
         let state = |wanted: &String| saga.state.as_ref() == Some(wanted);
         (self.states.is_empty() || self.states.iter().any(state))
-            && (self.standings.is_empty() || self.standings.iter().any(|wanted| wanted == standing.name()))
+            && (self.standings.is_empty()
+                || self
+                    .standings
+                    .iter()
+                    .any(|wanted| wanted == standing.name()))
     }
 }
 
@@ -82,7 +104,9 @@ impl List {
 fn place(definition: &Definition, saga: &Saga) -> Place {
     Place {
         order: "newest".to_owned(),
-        rank: saga.started_at.map_or(i64::MAX, |time| !time.to_pg_micros()),
+        rank: saga
+            .started_at
+            .map_or(i64::MAX, |time| !time.to_pg_micros()),
         saga: definition.name.clone(),
         saga_id: saga.saga_id.clone(),
     }
@@ -97,7 +121,11 @@ pub struct SagaRow<T> {
 }
 
 pub(super) fn odd_cell(saga: &Saga) -> Cell {
-    if saga.odd.is_empty() { Cell::None } else { saga.odd.clone().into() }
+    if saga.odd.is_empty() {
+        Cell::None
+    } else {
+        saga.odd.clone().into()
+    }
 }
 
 /// The columns that `saga list` and `saga show` share.
@@ -134,5 +162,8 @@ pub static KIND: Kind<SagaRow<()>> = Kind {
     columns: &columns(),
     id: "saga_id",
     shape: Shape::List,
-    summary: &[("matched", "number of matching sagas, including those not shown")],
+    summary: &[(
+        "matched",
+        "number of matching sagas, including those not shown",
+    )],
 };

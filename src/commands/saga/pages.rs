@@ -22,13 +22,29 @@ pub struct Place {
 
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
-        vec![self.order.clone(), self.rank.to_string(), self.saga.clone(), self.saga_id.clone()]
+        vec![
+            self.order.clone(),
+            self.rank.to_string(),
+            self.saga.clone(),
+            self.saga_id.clone(),
+        ]
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        let [order, rank, saga, saga_id] = parts else { return None };
-        let (order, saga, saga_id) = ((*order).to_owned(), (*saga).to_owned(), (*saga_id).to_owned());
-        Some(Self { order, rank: rank.parse().ok()?, saga, saga_id })
+        let [order, rank, saga, saga_id] = parts else {
+            return None;
+        };
+        let (order, saga, saga_id) = (
+            (*order).to_owned(),
+            (*saga).to_owned(),
+            (*saga_id).to_owned(),
+        );
+        Some(Self {
+            order,
+            rank: rank.parse().ok()?,
+            saga,
+            saga_id,
+        })
     }
 }
 
@@ -45,17 +61,34 @@ pub struct PageCollector<R> {
 impl<R> PageCollector<R> {
     /// Fails if the cursor belongs to an order other than `order`.
     pub fn new(context: &Context<'_>, flags: &PageFlags, order: &str) -> Result<Self> {
-        let foreign = |message: String| Error::usage(message).hint("use a cursor printed by this same list");
-        let after = flags.after.as_ref().map(Cursor::decode::<Place>).transpose();
+        let foreign =
+            |message: String| Error::usage(message).hint("use a cursor printed by this same list");
+        let after = flags
+            .after
+            .as_ref()
+            .map(Cursor::decode::<Place>)
+            .transpose();
         let after = after.map_err(|error| foreign(error.to_string()))?;
-        if after.as_ref().is_some_and(|(place, _)| place.order != order) {
+        if after
+            .as_ref()
+            .is_some_and(|(place, _)| place.order != order)
+        {
             return Err(foreign("the cursor is from a different list".to_owned()));
         }
-        Ok(Self { after, prefix: context.cursor_prefix(), limit: flags.limit, rows: Vec::new() })
+        Ok(Self {
+            after,
+            prefix: context.cursor_prefix(),
+            limit: flags.limit,
+            rows: Vec::new(),
+        })
     }
 
     pub fn take(&mut self, place: Place, row: R) {
-        if self.after.as_ref().is_some_and(|(after, prefix)| (&place, &self.prefix) <= (after, prefix)) {
+        if self
+            .after
+            .as_ref()
+            .is_some_and(|(after, prefix)| (&place, &self.prefix) <= (after, prefix))
+        {
             return;
         }
         self.rows.push((place, row));
@@ -66,7 +99,9 @@ impl<R> PageCollector<R> {
 
     /// One row more than the page, to tell whether more follow.
     fn wanted(&self) -> usize {
-        usize::try_from(self.limit).unwrap_or(usize::MAX).saturating_add(1)
+        usize::try_from(self.limit)
+            .unwrap_or(usize::MAX)
+            .saturating_add(1)
     }
 
     fn cut(&mut self) {
@@ -75,7 +110,12 @@ impl<R> PageCollector<R> {
     }
 
     /// Prints the page and returns its number of rows.
-    pub fn print(mut self, context: &mut Context<'_>, kind: &Kind<R>, summary: &Summary) -> Result<u64> {
+    pub fn print(
+        mut self,
+        context: &mut Context<'_>,
+        kind: &Kind<R>,
+        summary: &Summary,
+    ) -> Result<u64> {
         self.cut();
         let more = self.rows.len() == self.wanted();
         self.rows.truncate(self.wanted() - 1);
@@ -84,14 +124,23 @@ impl<R> PageCollector<R> {
             .last()
             .filter(|_| more)
             .map(|(place, _)| Cursor::encode(place, &self.prefix).to_string());
-        let page = Page { limit: self.limit, count: self.rows.len() as u64, next };
-        let first = self.rows.first().map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
+        let page = Page {
+            limit: self.limit,
+            count: self.rows.len() as u64,
+            next,
+        };
+        let first = self
+            .rows
+            .first()
+            .map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
         let mut writer = context.console.report(kind)?;
         for (place, row) in &self.rows {
             writer.place(place, &self.prefix);
             writer.row(kind, row).map_err(output_failure)?;
         }
-        writer.finish(Some(&page), summary).map_err(output_failure)?;
+        writer
+            .finish(Some(&page), summary)
+            .map_err(output_failure)?;
         context.console.offer_next(&page);
         if let Some(show) = first {
             context.next_step("show the first saga", &show);

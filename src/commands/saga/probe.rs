@@ -28,10 +28,19 @@ pub struct Probe {
 
 impl Probe {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context, Some(sources::Source::Configured)).await?;
+        let definitions = self
+            .sagas
+            .definitions(context, Some(sources::Source::Configured))
+            .await?;
         let known = || definitions.iter().flat_map(|definition| &definition.probes);
-        if let Some(name) = self.probes.iter().find(|name| !known().any(|probe| probe.name == **name)) {
-            return Err(Error::usage(format!("probe '{name}' is not configured for this saga")));
+        if let Some(name) = self
+            .probes
+            .iter()
+            .find(|name| !known().any(|probe| probe.name == **name))
+        {
+            return Err(Error::usage(format!(
+                "probe '{name}' is not configured for this saga"
+            )));
         }
         if known().next().is_none() {
             return Err(Error::config("no probes are configured for this saga")
@@ -41,7 +50,8 @@ impl Probe {
         let mut questions = Questions::at(self.rate);
         let (mut rows, mut counts) = (Vec::new(), [0_i64; 4]);
         for SagaWithDefinition { definition, saga } in &found {
-            let wanted = |probe: &&Question| self.probes.is_empty() || self.probes.contains(&probe.name);
+            let wanted =
+                |probe: &&Question| self.probes.is_empty() || self.probes.contains(&probe.name);
             for probe in definition.probes.iter().filter(wanted) {
                 let reply = questions.ask(context, probe, &saga.saga_id).await?;
                 counts[match reply.answer {
@@ -59,11 +69,18 @@ impl Probe {
             }
         }
         let names = ["durable", "not_durable", "repeated", "unknown"];
-        let summary = names.iter().zip(counts).map(|(name, count)| ((*name).to_owned(), json!(count)));
+        let summary = names
+            .iter()
+            .zip(counts)
+            .map(|(name, count)| ((*name).to_owned(), json!(count)));
         let shown = context.emit(&KIND, &rows, &Summary::from_iter(summary))?;
         sources::warn_unknown(context, &unknown);
         let shown = status_of_shown(shown, !found.is_empty(), !unknown.is_empty());
-        Ok(if status == ExitStatus::Ok { shown } else { status })
+        Ok(if status == ExitStatus::Ok {
+            shown
+        } else {
+            status
+        })
     }
 }
 

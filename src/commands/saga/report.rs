@@ -68,19 +68,33 @@ impl Report {
             }
             if let Some(by) = self.by {
                 let period = saga.started_at.and_then(|time| by.period().of(time));
-                figures.periods.entry(period).or_default().add(definition, &saga, now);
+                figures
+                    .periods
+                    .entry(period)
+                    .or_default()
+                    .add(definition, &saga, now);
             }
             figures.all.add(definition, &saga, now);
         })
         .await?;
         let row = |(kind, tallies): (String, Tallies)| {
-            let periods =
-                tallies.periods.into_iter().map(|(from, tally)| PeriodRow { from, figures: tally.into() });
-            KindRow { kind, figures: tallies.all.into(), periods: self.by.map(|_| periods.collect()) }
+            let periods = tallies.periods.into_iter().map(|(from, tally)| PeriodRow {
+                from,
+                figures: tally.into(),
+            });
+            KindRow {
+                kind,
+                figures: tallies.all.into(),
+                periods: self.by.map(|_| periods.collect()),
+            }
         };
         let rows: Vec<_> = figures.into_iter().map(row).collect();
         let shown = context.emit(&KIND, &rows, &Summary::new())?;
-        Ok(if status == ExitStatus::Ok { shown } else { status })
+        Ok(if status == ExitStatus::Ok {
+            shown
+        } else {
+            status
+        })
     }
 }
 
@@ -88,7 +102,9 @@ impl Report {
 ///
 /// Unfinished sagas always count, because the oldest of them matter most.
 fn is_counted(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
-    let ended_before = since.zip(saga.updated_at).is_some_and(|(since, ended_at)| ended_at < since);
+    let ended_before = since
+        .zip(saga.updated_at)
+        .is_some_and(|(since, ended_at)| ended_at < since);
     standing.terminal() != Some(true) || !ended_before
 }
 
@@ -113,13 +129,19 @@ struct Figures {
 
 impl From<Tally> for Figures {
     fn from(mut tally: Tally) -> Self {
-        Self { median: tally.percentile(50), p95: tally.percentile(95), tally }
+        Self {
+            median: tally.percentile(50),
+            p95: tally.percentile(95),
+            tally,
+        }
     }
 }
 
 impl Figures {
     fn ended(&self) -> i64 {
-        let ended = Standing::ALL.into_iter().filter(|standing| standing.terminal() == Some(true));
+        let ended = Standing::ALL
+            .into_iter()
+            .filter(|standing| standing.terminal() == Some(true));
         ended.map(|standing| self.tally.count(standing)).sum()
     }
 
@@ -128,7 +150,11 @@ impl Figures {
     }
 
     fn sums_at_risk(&self) -> Vec<String> {
-        self.tally.at_risk.iter().map(|(currency, money)| sum(currency.as_deref(), money)).collect()
+        self.tally
+            .at_risk
+            .iter()
+            .map(|(currency, money)| sum(currency.as_deref(), money))
+            .collect()
     }
 }
 
@@ -190,8 +216,11 @@ const AT_RISK: &[Field<(Option<String>, Money)>] = &[
 ];
 
 const PERIODS: &[Field<PeriodRow>] = &figures!(
-    Column::new("from", "start of the period in which the sagas started; null if unknown")
-        .shows(|row| row.from.into()),
+    Column::new(
+        "from",
+        "start of the period in which the sagas started; null if unknown"
+    )
+    .shows(|row| row.from.into()),
     Column::new("at_risk", "total amount in unfinished sagas, by currency")
         .shows(|row| row.figures.sums_at_risk().into()),
 );
@@ -201,10 +230,20 @@ pub static KIND: Kind<KindRow> = Kind {
     version: 1,
     doc: "Statistics for one kind of saga",
     columns: &figures!(
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME]").shows(|row| row.kind.clone().into()),
-        Column::nested("at_risk", "total amount in unfinished sagas, by currency", &AT_RISK)
-            .shows(|row| Rows::of(AT_RISK, row.figures.tally.at_risk.clone()).into()),
-        Column::nested("periods", "the same statistics per period, with --by", &PERIODS).shows(|row| row
+        Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
+            .shows(|row| row.kind.clone().into()),
+        Column::nested(
+            "at_risk",
+            "total amount in unfinished sagas, by currency",
+            &AT_RISK
+        )
+        .shows(|row| Rows::of(AT_RISK, row.figures.tally.at_risk.clone()).into()),
+        Column::nested(
+            "periods",
+            "the same statistics per period, with --by",
+            &PERIODS
+        )
+        .shows(|row| row
             .periods
             .as_ref()
             .map(|periods| Rows::of(PERIODS, periods))

@@ -54,7 +54,11 @@ impl Show {
         }
         sources::warn_unknown(context, &unknown);
         let shown = status_of_shown(shown, any_known, !unknown.is_empty());
-        Ok(if status == ExitStatus::Ok { shown } else { status })
+        Ok(if status == ExitStatus::Ok {
+            shown
+        } else {
+            status
+        })
     }
 }
 
@@ -64,9 +68,10 @@ fn next_step(
 ) -> Option<(&'static str, Command)> {
     let id = quote(&saga.saga_id);
     match definition.standing(saga) {
-        Standing::CompensationFailed if definition.compensate.is_some() => {
-            Some(("retry the compensation", command!("saga compensate {id} --again")))
-        }
+        Standing::CompensationFailed if definition.compensate.is_some() => Some((
+            "retry the compensation",
+            command!("saga compensate {id} --again"),
+        )),
         standing if standing.terminal() != Some(true) && !definition.probes.is_empty() => {
             Some(("check with the participants", command!("saga probe {id}")))
         }
@@ -81,7 +86,10 @@ async fn load(
     notes: &mut Vec<String>,
 ) -> Result<(SagaRow<Details>, bool)> {
     let mut complete = true;
-    let steps = context.store.read(async |tx| sagas::steps(tx, &definition, &saga.saga_id).await).await;
+    let steps = context
+        .store
+        .read(async |tx| sagas::steps(tx, &definition, &saga.saga_id).await)
+        .await;
     let steps = match steps {
         Ok(steps) => steps,
         Err(error) if sources::is_query_error(&error) => {
@@ -93,12 +101,16 @@ async fn load(
     };
     let mut entries = timeline::of_row(&saga);
     entries.extend(timeline::of_steps(steps.as_deref().unwrap_or_default()));
-    let (found, changes) =
-        context.store.read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await).await?;
+    let (found, changes) = context
+        .store
+        .read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await)
+        .await?;
     entries.extend(timeline::of_findings(&found, changes));
     let ids = [saga.saga_id.clone()];
-    let repaired =
-        context.store.read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await).await?;
+    let repaired = context
+        .store
+        .read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await)
+        .await?;
     entries.extend(timeline::of_repairs(&repaired));
     match &definition.messages {
         Some(messages) => {
@@ -125,13 +137,18 @@ async fn load(
     let mut items = None;
     if definition.is_of_library() {
         let read = async |tx: &mut ReadTx<'_>| {
-            Tables::required(tx).await?.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
+            Tables::required(tx)
+                .await?
+                .items(tx, &saga.saga_id, ITEMS_PER_STATE)
+                .await
         };
         let mut found = context.store.read(read).await?;
         saga.progress = Some(progress(&saga, &found).sentence(Some(context.now())));
         found.retain(|item| !["completed", "skipped"].contains(&item.state.as_str()));
         if found.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
-            notes.push(format!("only the first {ITEMS_PER_STATE} items in each state are shown"));
+            notes.push(format!(
+                "only the first {ITEMS_PER_STATE} items in each state are shown"
+            ));
         }
         let redactor = context.settings.redactor();
         found
@@ -140,12 +157,30 @@ async fn load(
             .for_each(|error| *error = redactor.redact_text(error));
         items = Some(found);
     }
-    let next =
-        (definition.is_of_library() && !judgement.reasons.is_empty()).then(|| library::next_step(&saga));
-    saga.odd.extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
-    let completion = steps.as_ref().map(|steps| Completion::of(&definition.expected_steps, steps));
-    let details = Details { judgement, next, completion, steps, items, timeline: timeline::sorted(entries) };
-    Ok((SagaRow { kind: definition.name, saga, standing, details }, complete))
+    let next = (definition.is_of_library() && !judgement.reasons.is_empty())
+        .then(|| library::next_step(&saga));
+    saga.odd
+        .extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
+    let completion = steps
+        .as_ref()
+        .map(|steps| Completion::of(&definition.expected_steps, steps));
+    let details = Details {
+        judgement,
+        next,
+        completion,
+        steps,
+        items,
+        timeline: timeline::sorted(entries),
+    };
+    Ok((
+        SagaRow {
+            kind: definition.name,
+            saga,
+            standing,
+            details,
+        },
+        complete,
+    ))
 }
 
 /// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps such rows.
@@ -168,9 +203,17 @@ fn progress(saga: &Saga, items: &[Item]) -> Progress {
 
 /// Explains why the saga is stuck, and which tests could not be run.
 fn why(judgement: &Judgement) -> Vec<String> {
-    let stuck = judgement.reasons.iter().map(|reason| format!("{}: {}", reason.test.name(), reason.why));
-    let slow = judgement.slow.then(|| "past its SLA but still making progress, so not stuck".to_owned());
-    let unknown = judgement.unknown.iter().map(|test| format!("{}: could not be tested", test.name()));
+    let stuck = judgement
+        .reasons
+        .iter()
+        .map(|reason| format!("{}: {}", reason.test.name(), reason.why));
+    let slow = judgement
+        .slow
+        .then(|| "past its SLA but still making progress, so not stuck".to_owned());
+    let unknown = judgement
+        .unknown
+        .iter()
+        .map(|test| format!("{}: could not be tested", test.name()));
     stuck.chain(slow).chain(unknown).collect()
 }
 
@@ -186,7 +229,8 @@ pub struct Details {
 const STEPS: &[Field<Step>] = &[
     Column::new("step", "step name").shows(|step| step.name.clone().into()),
     Column::new("done", "whether it is done; null if unknown").shows(|step| step.done.into()),
-    Column::new("state", "its state, as named by the service").shows(|step| step.state.clone().into()),
+    Column::new("state", "its state, as named by the service")
+        .shows(|step| step.state.clone().into()),
     Column::new("at", "when it reached this state").shows(|step| step.at.into()),
 ];
 
@@ -194,34 +238,73 @@ const ITEMS: &[Field<Item>] = &[
     Column::new("item", "its identifier").shows(|item| item.identifier.clone().into()),
     Column::new("state", "pending, running or failed").shows(|item| item.state.clone().into()),
     Column::new("since", "when it last changed").shows(|item| item.since.into()),
-    Column::new("stream_id", "its stream").wide().shows(|item| item.stream_id.into()),
-    Column::new("error", "its error, redacted").below().shows(|item| item.error.clone().into()),
+    Column::new("stream_id", "its stream")
+        .wide()
+        .shows(|item| item.stream_id.into()),
+    Column::new("error", "its error, redacted")
+        .below()
+        .shows(|item| item.error.clone().into()),
 ];
 
 /// The columns that follow those of `saga list`.
 const DETAILS: [Field<SagaRow<Details>>; 7] = [
-    Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
-        .lead()
-        .shows(|row| why(&row.details.judgement).into()),
+    Column::new(
+        "stuck",
+        "why it is stuck, and which tests could not run; empty if it has ended",
+    )
+    .lead()
+    .shows(|row| why(&row.details.judgement).into()),
     Column::new("next", "recommended action (stuck library sagas only)")
         .lead()
         .labelled("What to do")
         .shows(|row| row.details.next.into()),
-    Column::new("completion", "which steps are done, and which are missing")
-        .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into()),
+    Column::new("completion", "which steps are done, and which are missing").shows(|row| {
+        row.details
+            .completion
+            .as_ref()
+            .and_then(Completion::sentence)
+            .into()
+    }),
     Column::nested(
         "problems",
         "its unrecovered dead letters and blocking messages, including those of its items",
         &timeline::PROBLEMS,
     )
     .shows(|row| {
-        let problems: Vec<_> = row.details.timeline.iter().filter(|entry| entry.command.is_some()).collect();
-        (!problems.is_empty()).then(|| Rows::of(timeline::PROBLEMS, problems)).into()
+        let problems: Vec<_> = row
+            .details
+            .timeline
+            .iter()
+            .filter(|entry| entry.command.is_some())
+            .collect();
+        (!problems.is_empty())
+            .then(|| Rows::of(timeline::PROBLEMS, problems))
+            .into()
     }),
-    Column::nested("items", "its first unfinished and failed items (library sagas only)", &ITEMS)
-        .shows(|row| row.details.items.as_ref().map(|items| Rows::of(ITEMS, items)).into()),
-    Column::nested("steps", "its steps, as returned by the configured query", &STEPS)
-        .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into()),
+    Column::nested(
+        "items",
+        "its first unfinished and failed items (library sagas only)",
+        &ITEMS,
+    )
+    .shows(|row| {
+        row.details
+            .items
+            .as_ref()
+            .map(|items| Rows::of(ITEMS, items))
+            .into()
+    }),
+    Column::nested(
+        "steps",
+        "its steps, as returned by the configured query",
+        &STEPS,
+    )
+    .shows(|row| {
+        row.details
+            .steps
+            .as_ref()
+            .map(|steps| Rows::of(STEPS, steps))
+            .into()
+    }),
     Column::nested(
         "timeline",
         "its history, oldest first: its row, steps, messages, findings and repairs",
@@ -235,7 +318,11 @@ const fn columns() -> [Field<SagaRow<Details>>; 19] {
     let mut columns = [common[0]; 19];
     let mut at = 0;
     while at < columns.len() {
-        columns[at] = if at < common.len() { common[at] } else { DETAILS[at - common.len()] };
+        columns[at] = if at < common.len() {
+            common[at]
+        } else {
+            DETAILS[at - common.len()]
+        };
         at += 1;
     }
     columns

@@ -22,7 +22,9 @@ pub struct SagaFlags {
 
 impl From<&str> for SagaFlags {
     fn from(name: &str) -> Self {
-        Self { names: vec![name.to_owned()] }
+        Self {
+            names: vec![name.to_owned()],
+        }
     }
 }
 
@@ -60,10 +62,15 @@ impl SagaFlags {
                 ),
             });
         }
-        if let Some(name) =
-            self.names.iter().find(|name| known.iter().all(|definition| definition.name != **name))
+        if let Some(name) = self
+            .names
+            .iter()
+            .find(|name| known.iter().all(|definition| definition.name != **name))
         {
-            let names: Vec<_> = known.iter().map(|definition| definition.name.as_str()).collect();
+            let names: Vec<_> = known
+                .iter()
+                .map(|definition| definition.name.as_str())
+                .collect();
             let error = Error::usage(format!(
                 "saga '{name}' is not configured{}",
                 if has_library { " or found" } else { "" }
@@ -88,7 +95,9 @@ impl SagaFlags {
         }
         let known = self.named(self.known(context, only).await?);
         if known.is_empty() {
-            context.console.warn("skipped because no matching saga is configured for this profile");
+            context
+                .console
+                .warn("skipped because no matching saga is configured for this profile");
         }
         Ok(known)
     }
@@ -99,13 +108,26 @@ impl SagaFlags {
     }
 
     /// The configured kinds, followed by the library's.
-    async fn known(&self, context: &mut Context<'_>, only: Option<Source>) -> Result<Vec<Definition>> {
-        let mut known = context.settings.sagas.known("which sagas there are")?.value.clone();
+    async fn known(
+        &self,
+        context: &mut Context<'_>,
+        only: Option<Source>,
+    ) -> Result<Vec<Definition>> {
+        let mut known = context
+            .settings
+            .sagas
+            .known("which sagas there are")?
+            .value
+            .clone();
         let is_configured = |name: &String| known.iter().any(|definition| definition.name == *name);
         let has_all = !self.names.is_empty() && self.names.iter().all(is_configured);
         let mut found = Vec::new();
         if context.settings.library_sagas.value && only != Some(Source::Configured) && !has_all {
-            match context.store.read(async |tx| library::definitions(tx, &known, None).await).await? {
+            match context
+                .store
+                .read(async |tx| library::definitions(tx, &known, None).await)
+                .await?
+            {
                 Ok(library)
                     if known.is_empty()
                         && library.definitions.is_empty()
@@ -172,13 +194,22 @@ fn after_queries(
     if failed.len() == definitions.len() && !failed.is_empty() {
         return Err(failed.swap_remove(0));
     }
-    failed.iter().for_each(|error| context.console.warn(&error.with_causes()));
-    Ok(if failed.is_empty() { ExitStatus::Ok } else { ExitStatus::Partial })
+    failed
+        .iter()
+        .for_each(|error| context.console.warn(&error.with_causes()));
+    Ok(if failed.is_empty() {
+        ExitStatus::Ok
+    } else {
+        ExitStatus::Partial
+    })
 }
 
 /// Whether the error is specific to one query, so that others may still succeed.
 pub fn is_query_error(error: &Error) -> bool {
-    !matches!(error.status(), ExitStatus::Unavailable | ExitStatus::Usage | ExitStatus::Interrupted)
+    !matches!(
+        error.status(),
+        ExitStatus::Unavailable | ExitStatus::Usage | ExitStatus::Interrupted
+    )
 }
 
 // Saga ids are free text, because each service chooses its own format.
@@ -191,7 +222,9 @@ pub struct SagaIds {
 
 impl From<&str> for SagaIds {
     fn from(id: &str) -> Self {
-        Self { ids: vec![id.to_owned()] }
+        Self {
+            ids: vec![id.to_owned()],
+        }
     }
 }
 
@@ -218,30 +251,46 @@ pub async fn find(
             add(id);
             continue;
         }
-        let Some((name, text)) = text_of(id, context.console)? else { continue };
+        let Some((name, text)) = text_of(id, context.console)? else {
+            continue;
+        };
         entries(name, text, &["saga_id", "id"], |line, entry| match entry {
             Entry::Text(text) => add(unquoted(text)),
             Entry::Nameless => nameless.push(line),
         })?;
     }
-    nameless.iter().for_each(|line| context.console.warn(&format!("line {line} has no saga id")));
+    nameless
+        .iter()
+        .for_each(|line| context.console.warn(&format!("line {line} has no saga id")));
     let mut failed = Vec::new();
     let mut found = Vec::new();
     for definition in definitions {
-        match context.store.read(async |tx| sagas::find(tx, definition, &ids).await).await {
-            Ok(sagas) => found.extend(
-                sagas.into_iter().map(|saga| SagaWithDefinition { definition: definition.clone(), saga }),
-            ),
+        match context
+            .store
+            .read(async |tx| sagas::find(tx, definition, &ids).await)
+            .await
+        {
+            Ok(sagas) => found.extend(sagas.into_iter().map(|saga| SagaWithDefinition {
+                definition: definition.clone(),
+                saga,
+            })),
             Err(error) if is_query_error(&error) => failed.push(error),
             Err(error) => return Err(error),
         }
     }
     let status = after_queries(context, definitions, failed)?;
     // Compare without regard to case, because a UUID may be typed in capitals.
-    let places: BTreeMap<String, usize> =
-        ids.iter().enumerate().rev().map(|(place, id)| (id.to_ascii_lowercase(), place)).collect();
+    let places: BTreeMap<String, usize> = ids
+        .iter()
+        .enumerate()
+        .rev()
+        .map(|(place, id)| (id.to_ascii_lowercase(), place))
+        .collect();
     found.sort_by_key(|found| places.get(&found.saga.saga_id.to_ascii_lowercase()));
-    let known: BTreeSet<String> = found.iter().map(|found| found.saga.saga_id.to_ascii_lowercase()).collect();
+    let known: BTreeSet<String> = found
+        .iter()
+        .map(|found| found.saga.saga_id.to_ascii_lowercase())
+        .collect();
     ids.retain(|id| !known.contains(&id.to_ascii_lowercase()));
     Ok((found, ids, status))
 }
@@ -249,8 +298,11 @@ pub async fn find(
 /// Strips the quotes and the comma from an id that was copied from a JSON array.
 fn unquoted(text: &str) -> &str {
     let text = text.trim();
-    let plain =
-        text.strip_suffix(',').unwrap_or(text).strip_prefix('"').and_then(|text| text.strip_suffix('"'));
+    let plain = text
+        .strip_suffix(',')
+        .unwrap_or(text)
+        .strip_prefix('"')
+        .and_then(|text| text.strip_suffix('"'));
     plain.unwrap_or(text)
 }
 

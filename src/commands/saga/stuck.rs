@@ -51,7 +51,10 @@ struct Counts {
 
 impl Stuck {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions_in_fleet(context, self.source).await?;
+        let definitions = self
+            .sagas
+            .definitions_in_fleet(context, self.source)
+            .await?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
         let mut counts = Counts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {
@@ -60,22 +63,43 @@ impl Stuck {
             if let Some(judgement) = judgement.filter(|judgement| self.passes(judgement)) {
                 counts.odd += u64::from(!saga.odd.is_empty());
                 let place = place(definition, &saga, &judgement);
-                let next = definition.is_of_library().then(|| library::next_step(&saga));
-                collector.take(place, StuckSaga { kind: definition.name.clone(), saga, judgement, next });
+                let next = definition
+                    .is_of_library()
+                    .then(|| library::next_step(&saga));
+                collector.take(
+                    place,
+                    StuckSaga {
+                        kind: definition.name.clone(),
+                        saga,
+                        judgement,
+                        next,
+                    },
+                );
             }
         })
         .await?;
         let count = collector.print(context, &KIND, &counts.summary())?;
         for name in &counts.repairable {
-            context.next_step("repair them", &command!("reconcile {} --apply", quote(name)));
+            context.next_step(
+                "repair them",
+                &command!("reconcile {} --apply", quote(name)),
+            );
         }
-        counts.notes(&definitions).iter().for_each(|note| context.console.note(note));
+        counts
+            .notes(&definitions)
+            .iter()
+            .for_each(|note| context.console.note(note));
         sources::note_odd(context, counts.odd);
-        Ok(if status == ExitStatus::Ok { self.page.status(context, count) } else { status })
+        Ok(if status == ExitStatus::Ok {
+            self.page.status(context, count)
+        } else {
+            status
+        })
     }
 
     fn passes(&self, judgement: &Judgement) -> bool {
-        let wanted = |test: Test| self.tests.is_empty() || self.tests.iter().any(|name| name == test.name());
+        let wanted =
+            |test: Test| self.tests.is_empty() || self.tests.iter().any(|name| name == test.name());
         judgement.reasons.iter().any(|reason| wanted(reason.test))
     }
 }
@@ -84,7 +108,9 @@ impl Stuck {
 fn place(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
     Place {
         order: "stuck".to_owned(),
-        rank: judgement.since().map_or(i64::MAX, |since| since.to_pg_micros()),
+        rank: judgement
+            .since()
+            .map_or(i64::MAX, |since| since.to_pg_micros()),
         saga: definition.name.clone(),
         saga_id: saga.saga_id.clone(),
     }
@@ -95,12 +121,17 @@ impl Counts {
         self.looked_at += 1;
         let Some(judgement) = judgement else {
             if definition.standing(saga) == Standing::Unknown {
-                *self.unknown_standing.entry(definition.name.clone()).or_default() += 1;
+                *self
+                    .unknown_standing
+                    .entry(definition.name.clone())
+                    .or_default() += 1;
             }
             return;
         };
         self.stuck += i64::from(!judgement.reasons.is_empty());
-        let is_automatic = definition.repair.is_some_and(|policy| policy != RepairPolicy::Human);
+        let is_automatic = definition
+            .repair
+            .is_some_and(|policy| policy != RepairPolicy::Human);
         if is_automatic
             && !judgement.reasons.is_empty()
             && definition.standing(saga) != Standing::CompensationFailed
@@ -112,13 +143,20 @@ impl Counts {
             *self.by_test.entry(reason.test).or_default() += 1;
         }
         for &test in &judgement.unknown {
-            *self.unknown.entry((test, definition.name.clone())).or_default() += 1;
+            *self
+                .unknown
+                .entry((test, definition.name.clone()))
+                .or_default() += 1;
         }
     }
 
     fn summary(&self) -> Summary {
         let unknown = |wanted: Test| {
-            self.unknown.iter().filter(|((test, _), _)| *test == wanted).map(|(_, count)| count).sum::<i64>()
+            self.unknown
+                .iter()
+                .filter(|((test, _), _)| *test == wanted)
+                .map(|(_, count)| count)
+                .sum::<i64>()
         };
         let mut summary = Summary::new();
         summary.insert("looked_at".to_owned(), json!(self.looked_at));
@@ -142,7 +180,9 @@ impl Counts {
         match self.slow {
             0 => {}
             1 => notes.push("1 more saga is past its SLA but still making progress".to_owned()),
-            slow => notes.push(format!("{slow} more sagas are past their SLA but still making progress")),
+            slow => notes.push(format!(
+                "{slow} more sagas are past their SLA but still making progress"
+            )),
         }
         for (name, count) in &self.unknown_standing {
             notes.push(format!(
@@ -150,15 +190,20 @@ impl Counts {
             ));
         }
         for ((test, name), count) in &self.unknown {
-            let definition = definitions.iter().find(|definition| definition.name == *name);
+            let definition = definitions
+                .iter()
+                .find(|definition| definition.name == *name);
             let why = match (test, definition) {
                 (Test::Age, Some(Definition { sla: None, .. })) => {
                     "no deadline is set and `sla` is not configured"
                 }
                 (Test::Age, _) => "neither deadline nor started_at is set",
-                (Test::Progress, Some(Definition { no_progress: None, .. })) => {
-                    "`no_progress` is not configured"
-                }
+                (
+                    Test::Progress,
+                    Some(Definition {
+                        no_progress: None, ..
+                    }),
+                ) => "`no_progress` is not configured",
                 (Test::Progress, _) => "updated_at is not set and progress is not a timestamp",
                 (Test::State, _) => "no state is set",
             };

@@ -35,7 +35,12 @@ pub struct Entry {
 
 impl Entry {
     fn new(at: Option<Instant>, what: &'static str, detail: impl Into<String>) -> Self {
-        Self { at, what, detail: detail.into(), ..Self::default() }
+        Self {
+            at,
+            what,
+            detail: detail.into(),
+            ..Self::default()
+        }
     }
 }
 
@@ -58,9 +63,14 @@ pub(super) const COLUMNS: &[Field<Entry>] = &[
 
 pub(super) const PROBLEMS: &[Field<Entry>] = &[
     Column::new("at", "when it was stored or dead-lettered").shows(|entry| entry.at.into()),
-    Column::new("what", "outbox, inbox, perspective or dead letter").shows(|entry| entry.what.into()),
-    Column::new("detail", "its type, state and error").below().shows(|entry| entry.detail.clone().into()),
-    Column::new("command", "the command that helps").whole().shows(|entry| entry.command.clone().into()),
+    Column::new("what", "outbox, inbox, perspective or dead letter")
+        .shows(|entry| entry.what.into()),
+    Column::new("detail", "its type, state and error")
+        .below()
+        .shows(|entry| entry.detail.clone().into()),
+    Column::new("command", "the command that helps")
+        .whole()
+        .shows(|entry| entry.command.clone().into()),
 ];
 
 /// Sorts oldest first. Entries without a time come last.
@@ -72,7 +82,9 @@ pub fn sorted(mut entries: Vec<Entry>) -> Vec<Entry> {
 pub fn of_row(saga: &Saga) -> Vec<Entry> {
     let state = saga.state.clone().unwrap_or_default();
     let began = saga.started_at.map(|at| Entry::new(Some(at), "began", ""));
-    let changed = saga.updated_at.map(|at| Entry::new(Some(at), "changed", state));
+    let changed = saga
+        .updated_at
+        .map(|at| Entry::new(Some(at), "changed", state));
     let deadline = saga.deadline.map(|at| Entry::new(Some(at), "deadline", ""));
     began.into_iter().chain(changed).chain(deadline).collect()
 }
@@ -84,7 +96,10 @@ pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
             Some(false) => "not done",
             None => "completion unknown",
         };
-        let state = step.state.as_ref().map_or_else(String::new, |state| format!(" ({state})"));
+        let state = step
+            .state
+            .as_ref()
+            .map_or_else(String::new, |state| format!(" ({state})"));
         Entry::new(step.at, "step", format!("{} {done}{state}", step.name))
     };
     steps.iter().map(entry).collect()
@@ -92,9 +107,15 @@ pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
 
 pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Entry> {
     let entry = |change: FindingChange| {
-        let finding = findings.iter().find(|finding| finding.finding_id == change.finding_id)?;
-        let why = change.reason.map_or_else(String::new, |reason| format!(": {reason}"));
-        let who = change.actor.map_or_else(String::new, |actor| format!(" by {actor}"));
+        let finding = findings
+            .iter()
+            .find(|finding| finding.finding_id == change.finding_id)?;
+        let why = change
+            .reason
+            .map_or_else(String::new, |reason| format!(": {reason}"));
+        let who = change
+            .actor
+            .map_or_else(String::new, |actor| format!(" by {actor}"));
         let detail = format!("{} {}{who}{why}", finding.invariant, change.change);
         Some(Entry::new(Some(change.at), "finding", detail))
     };
@@ -112,58 +133,100 @@ pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
         };
         [
             Entry::new(Some(known.started_at), "repair", begun),
-            Entry::new(Some(known.changed_at), "repair", format!("{repair} is {state}{remains}")),
+            Entry::new(
+                Some(known.changed_at),
+                "repair",
+                format!("{repair} is {state}{remains}"),
+            ),
         ]
     };
     repairs.iter().flat_map(entries).collect()
 }
 
-pub fn of_messages(messages: &SagaMessages, circumstances: &Circumstances, is_running: bool) -> Vec<Entry> {
+pub fn of_messages(
+    messages: &SagaMessages,
+    circumstances: &Circumstances,
+    is_running: bool,
+) -> Vec<Entry> {
     let entries = messages.entries.iter().map(|entry| Entry {
         command: remedy(entry, circumstances, is_running).map(|command| command.line()),
         ..of_message(entry, circumstances)
     });
-    entries.chain(messages.events.iter().map(of_event)).collect()
+    entries
+        .chain(messages.events.iter().map(of_event))
+        .collect()
 }
 
 /// The command for a message that holds the saga up. A replay is suggested only while the saga waits for it.
-fn remedy(entry: &streams::Entry, circumstances: &Circumstances, is_running: bool) -> Option<Command> {
+fn remedy(
+    entry: &streams::Entry,
+    circumstances: &Circumstances,
+    is_running: bool,
+) -> Option<Command> {
     match entry.what.as_ref()?.as_read()? {
         EntryContent::DeadLetter(letter) if !unrecovered(letter) => None,
-        EntryContent::DeadLetter(letter) if is_running => Some(command!("replay {}", letter.dead_letter_id)),
+        EntryContent::DeadLetter(letter) if is_running => {
+            Some(command!("replay {}", letter.dead_letter_id))
+        }
         EntryContent::DeadLetter(letter) => Some(command!("dlq show {}", letter.dead_letter_id)),
         EntryContent::Row(facts) => {
             let cause = cause(facts, circumstances);
-            let is_trouble = cause.stalls() || cause.needs_attention() && facts.row.status.is_failed();
-            is_trouble
-                .then(|| command!("stream blocked {} --table {}", entry.message_id, facts.row.table.name()))
+            let is_trouble =
+                cause.stalls() || cause.needs_attention() && facts.row.status.is_failed();
+            is_trouble.then(|| {
+                command!(
+                    "stream blocked {} --table {}",
+                    entry.message_id,
+                    facts.row.table.name()
+                )
+            })
         }
     }
 }
 
 fn of_event(event: &Event) -> Entry {
-    let version = event.version.map_or_else(String::new, |version| format!(", version {version}"));
+    let version = event
+        .version
+        .map_or_else(String::new, |version| format!(", version {version}"));
     let detail = format!("{}{version}", short_type(&event.event_type));
-    Entry { message_id: Some(event.event_id), ..Entry::new(Some(event.created_at), "event", detail) }
+    Entry {
+        message_id: Some(event.event_id),
+        ..Entry::new(Some(event.created_at), "event", detail)
+    }
 }
 
 fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
     let (state, ..) = explained(entry, circumstances);
     let error = |text: Option<&str>| {
-        text.map_or_else(String::new, |text| format!(": {}", short_error(first_line(text))))
+        text.map_or_else(String::new, |text| {
+            format!(": {}", short_error(first_line(text)))
+        })
     };
     let described = match &entry.what {
         Some(Decoded::Read(EntryContent::Row(facts))) => {
             let row = &facts.row;
-            let name = row.message_type.as_deref().or(row.perspective_name.as_deref()).unwrap_or_default();
-            let state =
-                if row.is_waiting_tick() && state == "retry-scheduled" { "waiting normally" } else { &state };
+            let name = row
+                .message_type
+                .as_deref()
+                .or(row.perspective_name.as_deref())
+                .unwrap_or_default();
+            let state = if row.is_waiting_tick() && state == "retry-scheduled" {
+                "waiting normally"
+            } else {
+                &state
+            };
             let (name, error) = (short_type(name), error(row.error.as_deref()));
-            let detail = format!("{name}, {state}, {}{error}", counted(row.attempts, "attempt", "attempts"));
+            let detail = format!(
+                "{name}, {state}, {}{error}",
+                counted(row.attempts, "attempt", "attempts")
+            );
             Entry::new(Some(row.created_at), row.table.name(), detail)
         }
         Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
-            let name = letter.perspective_name.as_deref().unwrap_or(&letter.message_type);
+            let name = letter
+                .perspective_name
+                .as_deref()
+                .unwrap_or(&letter.message_type);
             let detail = format!(
                 "{} from the {}, {state}{}",
                 short_type(name),
@@ -172,9 +235,19 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             );
             Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
         }
-        Some(Decoded::Unreadable(odd)) => Entry::new(Some(entry.key.at), "unreadable", odd.to_string()),
-        None => Entry::new(Some(entry.key.at), "gone", "processed or deleted while this command was running"),
+        Some(Decoded::Unreadable(odd)) => {
+            Entry::new(Some(entry.key.at), "unreadable", odd.to_string())
+        }
+        None => Entry::new(
+            Some(entry.key.at),
+            "gone",
+            "processed or deleted while this command was running",
+        ),
     };
     let dead_letter_id = (!entry.key.dead_letter_id.is_nil()).then_some(entry.key.dead_letter_id);
-    Entry { message_id: Some(entry.message_id), dead_letter_id, ..described }
+    Entry {
+        message_id: Some(entry.message_id),
+        dead_letter_id,
+        ..described
+    }
 }

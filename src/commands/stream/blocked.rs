@@ -75,17 +75,30 @@ pub struct Blocked {
 impl Blocked {
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.oldest {
-            let found = context.store.read_each(async |tx| streams::oldest(tx, &self.tables).await).await?;
-            self.id = found.into_iter().flatten().min().map(|waiting| waiting.message_id);
+            let found = context
+                .store
+                .read_each(async |tx| streams::oldest(tx, &self.tables).await)
+                .await?;
+            self.id = found
+                .into_iter()
+                .flatten()
+                .min()
+                .map(|waiting| waiting.message_id);
             if self.id.is_none() {
                 context.console.note("no waiting messages are ready to run");
                 let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
-                let summary = nothing.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
+                let summary = nothing
+                    .into_iter()
+                    .map(|(key, value)| (key.to_owned(), value))
+                    .collect();
                 return context.emit(&blocked_one::KIND, &[], &summary);
             }
         }
         if let Some(id) = self.id {
-            let filter = blocked_one::LaneFilter { tables: self.tables, verdicts: self.verdicts };
+            let filter = blocked_one::LaneFilter {
+                tables: self.tables,
+                verdicts: self.verdicts,
+            };
             return blocked_one::run(context, id, self.scan_limit, &filter).await;
         }
         let judging = MessageFilter {
@@ -99,11 +112,19 @@ impl Blocked {
             stalled: self.stalled,
             working: self.working,
             count_followers: self.count_followers,
-            scan_limit: self.scan_limit.map(|limit| limit.min(context.store.limits().statement)),
+            scan_limit: self
+                .scan_limit
+                .map(|limit| limit.min(context.store.limits().statement)),
             hidden_in: None,
         };
         let conditions = with_tenant(self.conditions, self.tenant);
-        let mut list = BlockedStreams { filter, conditions, judging, cut: false, all: BTreeMap::new() };
+        let mut list = BlockedStreams {
+            filter,
+            conditions,
+            judging,
+            cut: false,
+            all: BTreeMap::new(),
+        };
         listing::run(context, &mut list, &self.page).await
     }
 }
@@ -148,16 +169,36 @@ pub struct BlockedHead {
 
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
-        let Self { since, table, stream, perspective, head } = self;
+        let Self {
+            since,
+            table,
+            stream,
+            perspective,
+            head,
+        } = self;
         let since = since.to_pg_micros().to_string();
-        vec![since, table.clone(), stream.to_string(), perspective.clone(), head.to_string()]
+        vec![
+            since,
+            table.clone(),
+            stream.to_string(),
+            perspective.clone(),
+            head.to_string(),
+        ]
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        let [since, table, stream, perspective, head] = parts else { return None };
+        let [since, table, stream, perspective, head] = parts else {
+            return None;
+        };
         let since = Instant::from_pg_micros(since.parse().ok()?);
         let (stream, head) = (parse_uuid(stream).ok()?, parse_uuid(head).ok()?);
-        Some(Self { since, table: (*table).to_owned(), stream, perspective: (*perspective).to_owned(), head })
+        Some(Self {
+            since,
+            table: (*table).to_owned(),
+            stream,
+            perspective: (*perspective).to_owned(),
+            head,
+        })
     }
 }
 
@@ -183,7 +224,13 @@ impl listing::List for BlockedStreams {
         if !self.conditions.is_empty() {
             let matches = streams::matching(tx, &self.conditions, None, MOST_MATCHES).await?;
             self.cut |= matches.more;
-            filter.streams = Some(matches.messages.into_iter().map(|(_, stream)| stream).collect());
+            filter.streams = Some(
+                matches
+                    .messages
+                    .into_iter()
+                    .map(|(_, stream)| stream)
+                    .collect(),
+            );
         }
         let after = after.map(|after| (&after.key, after.inclusive));
         let found = streams::blocked(tx, &filter, after, &around, limit).await?;
@@ -194,30 +241,52 @@ impl listing::List for BlockedStreams {
             survey,
             gaps: found.gaps,
             standstill: around.standstill(),
-            notes: checkup.notes.into_iter().chain(around.service_notes(&service)).collect(),
+            notes: checkup
+                .notes
+                .into_iter()
+                .chain(around.service_notes(&service))
+                .collect(),
         };
         self.all.insert(service, known);
-        let heads: Vec<&WorkRow> =
-            found.lanes.iter().filter_map(|row| row.head.as_read()).map(|head| &head.row).collect();
+        let heads: Vec<&WorkRow> = found
+            .lanes
+            .iter()
+            .filter_map(|row| row.head.as_read())
+            .map(|head| &head.row)
+            .collect();
         let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
-        let mut judged = judged_rows(tx, &self.judging, judges, &heads).await?.into_iter();
+        let mut judged = judged_rows(tx, &self.judging, judges, &heads)
+            .await?
+            .into_iter();
         let explain = |lane: streams::Blocked| {
-            let (stream_id, since, followers) = (lane.stream_id(), lane.place.since, lane.followers);
+            let (stream_id, since, followers) =
+                (lane.stream_id(), lane.place.since, lane.followers);
             let head = lane.head.map(|facts| {
                 let cause = cause(&facts, &around);
                 let judgement = judged.next().and_then(|judged| judged.judgement);
-                BlockedHead { stream_id, since, followers, facts, cause, judgement }
+                BlockedHead {
+                    stream_id,
+                    since,
+                    followers,
+                    facts,
+                    cause,
+                    judgement,
+                }
             });
-            BlockedLane { place: lane.place, stream_id, head }
+            BlockedLane {
+                place: lane.place,
+                stream_id,
+                head,
+            }
         };
         Ok(found.lanes.into_iter().map(explain).collect())
     }
 
     fn keep(&self, row: &Self::Row) -> bool {
         match &row.head {
-            Decoded::Read(head) => {
-                self.judging.admits(head.facts.row.error.as_deref(), head.judgement.as_ref())
-            }
+            Decoded::Read(head) => self
+                .judging
+                .admits(head.facts.row.error.as_deref(), head.judgement.as_ref()),
             Decoded::Unreadable(_) => !self.judging.is_judged(),
         }
     }
@@ -227,7 +296,12 @@ impl listing::List for BlockedStreams {
     }
 
     fn known(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
-        let Place { since, table, perspective, .. } = &row.place;
+        let Place {
+            since,
+            table,
+            perspective,
+            ..
+        } = &row.place;
         let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
         vec![
             ("stream_id", row.stream_id.into()),
@@ -241,7 +315,9 @@ impl listing::List for BlockedStreams {
         let all = &self.all;
         let survey: Survey = all.values().map(|known| known.survey).sum();
         let gaps: Vec<&String> = all.values().flat_map(|known| &known.gaps).collect();
-        survey_fields(&survey).chain([("not_searched".to_owned(), json!(gaps))]).collect()
+        survey_fields(&survey)
+            .chain([("not_searched".to_owned(), json!(gaps))])
+            .collect()
     }
 
     fn notes(&self) -> Vec<String> {
@@ -251,18 +327,36 @@ impl listing::List for BlockedStreams {
             || !self.filter.tables.is_empty()
             || self.filter.stalled
             || self.judging.is_judged();
-        let asked = if filtered { SurveyScope::Some } else { SurveyScope::All };
+        let asked = if filtered {
+            SurveyScope::Some
+        } else {
+            SurveyScope::All
+        };
         let sentence = |(service, known): (&String, &ServiceSurvey)| {
             let sentence = known.survey.sentence(known.standstill, asked);
-            if several { format!("{service}: {sentence}") } else { sentence }
+            if several {
+                format!("{service}: {sentence}")
+            } else {
+                sentence
+            }
         };
-        let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
+        let gaps = all
+            .values()
+            .flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
         let cut = self.cut.then(|| cut_note(MOST_MATCHES));
         let any = all.values().any(|known| known.survey.lanes > 0);
         let why = any.then(|| {
-            format!("run {} to see the cause and what you can do", command!("stream blocked STREAM_ID"))
+            format!(
+                "run {} to see the cause and what you can do",
+                command!("stream blocked STREAM_ID")
+            )
         });
-        all.iter().map(sentence).chain(gaps).chain(cut).chain(why).collect()
+        all.iter()
+            .map(sentence)
+            .chain(gaps)
+            .chain(cut)
+            .chain(why)
+            .collect()
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
@@ -322,8 +416,13 @@ pub static KIND: Kind<InService<BlockedHead>> = Kind {
 
 /// The numbers that `stream blocked` and `overview` have in common.
 pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> + use<> {
-    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked].map(Value::from).into_iter();
-    SURVEY_FIELDS.iter().map(|(name, _)| (*name).to_owned()).zip(numbers)
+    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked]
+        .map(Value::from)
+        .into_iter();
+    SURVEY_FIELDS
+        .iter()
+        .map(|(name, _)| (*name).to_owned())
+        .zip(numbers)
 }
 
 pub const SURVEY_FIELDS: &[(&str, &str)] = &[
@@ -335,6 +434,12 @@ pub const SURVEY_FIELDS: &[(&str, &str)] = &[
         "by_themselves",
         "number of heads that will resume automatically at a scheduled time, or when a lease expires or a cursor is released",
     ),
-    ("blocked", "number of heads, stuck or not, that block later rows"),
-    ("not_searched", "searches that were skipped, so the counts may be too low"),
+    (
+        "blocked",
+        "number of heads, stuck or not, that block later rows",
+    ),
+    (
+        "not_searched",
+        "searches that were skipped, so the counts may be too low",
+    ),
 ];

@@ -9,7 +9,9 @@ use uuid::Uuid;
 use crate::commands::judgements::{judged_rows, rule_cell, verdict_cell};
 use crate::commands::other_ids;
 use crate::context::Context;
-use crate::domain::diagnosis::{Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing, Topic, diagnose};
+use crate::domain::diagnosis::{
+    Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing, Topic, diagnose,
+};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::printed::command;
@@ -42,7 +44,9 @@ pub async fn run(
     wanted: &LaneFilter,
 ) -> Result<ExitStatus> {
     let search = Search {
-        scan_limit: scan_limit.unwrap_or(SCAN_LIMIT).min(context.store.limits().statement),
+        scan_limit: scan_limit
+            .unwrap_or(SCAN_LIMIT)
+            .min(context.store.limits().statement),
         asked: scan_limit.is_some(),
     };
     let shown = context.console.layout().shown(&KIND)?;
@@ -53,8 +57,10 @@ pub async fn run(
     };
     let judges = shown.needs(Lookup::Verdict) || judging.is_judged();
     let tables = &wanted.tables;
-    let found =
-        context.store.read_each(async |tx| examine(tx, id, search, tables, &judging, judges).await).await?;
+    let found = context
+        .store
+        .read_each(async |tx| examine(tx, id, search, tables, &judging, judges).await)
+        .await?;
     let mut rows = Vec::new();
     let mut summary = Summary::new();
     let mut dead_letters = 0;
@@ -73,7 +79,9 @@ pub async fn run(
     } in found
     {
         identities.extend(identity(id, &resolved));
-        problems.iter().for_each(|problem| context.console.warn(problem));
+        problems
+            .iter()
+            .for_each(|problem| context.console.warn(problem));
         healthy &= problems.is_empty();
         dead_letters += resolved.dead_letters;
         let stream = match resolved.subject(id) {
@@ -92,7 +100,14 @@ pub async fn run(
         }
         waits |= lanes.iter().any(|(lane, _)| is_asked(lane));
         rows.extend(lanes.into_iter().map(|(diagnosis, judgement)| {
-            InService::new(&service, LaneReport { stream, diagnosis, judgement })
+            InService::new(
+                &service,
+                LaneReport {
+                    stream,
+                    diagnosis,
+                    judgement,
+                },
+            )
         }));
     }
     summary.insert("dead_letters".to_owned(), json!(dead_letters));
@@ -112,17 +127,25 @@ pub async fn run(
         context.console.note(&match asked.as_slice() {
             [] if !healthy => format!("no messages are waiting in the stream for {id}"),
             [] => format!("the stream for {id} is not stuck: no messages are waiting"),
-            tables => format!("no {} messages are waiting in the stream for {id}", tables.join(" or ")),
+            tables => format!(
+                "no {} messages are waiting in the stream for {id}",
+                tables.join(" or ")
+            ),
         });
     }
     let status = context.emit(&KIND, &rows, &summary)?;
-    identities.iter().for_each(|identity| context.console.note(identity));
+    identities
+        .iter()
+        .for_each(|identity| context.console.note(identity));
     if waits {
         context.next_step("report for a ticket", &command!("message report {id}"));
     }
     if dead_letters > 0 {
         let letters = counted(dead_letters, "dead letter", "dead letters");
-        context.next_step(&format!("the stream also has {letters}"), &command!("stream show {id}"));
+        context.next_step(
+            &format!("the stream also has {letters}"),
+            &command!("stream show {id}"),
+        );
     }
     Ok(status)
 }
@@ -137,15 +160,34 @@ async fn examine(
     judges: bool,
 ) -> Result<StreamDiagnosis> {
     let service = tx.capabilities().service.clone();
-    let StreamFacts { resolved, circumstances, checkup, lanes, gaps } =
-        streams::examine(tx, id, search).await?;
+    let StreamFacts {
+        resolved,
+        circumstances,
+        checkup,
+        lanes,
+        gaps,
+    } = streams::examine(tx, id, search).await?;
     // A schedule or a cursor may be the only trace of a stream.
-    let has_trace = checkup.affected.iter().any(|topic| matches!(topic, Topic::Schedules | Topic::Rewinds));
+    let has_trace = checkup
+        .affected
+        .iter()
+        .any(|topic| matches!(topic, Topic::Schedules | Topic::Rewinds));
     let known = has_trace || resolved.leads_somewhere() || !lanes.is_empty() || !gaps.is_empty();
-    let of_tables = lanes.into_iter().filter(|facts| tables.is_empty() || tables.contains(&facts.lane.table));
-    let lanes = of_tables.map(|facts| diagnose(facts, &circumstances, Some(&service))).collect();
+    let of_tables = lanes
+        .into_iter()
+        .filter(|facts| tables.is_empty() || tables.contains(&facts.lane.table));
+    let lanes = of_tables
+        .map(|facts| diagnose(facts, &circumstances, Some(&service)))
+        .collect();
     let lanes = judged(tx, judging, judges, lanes).await?;
-    Ok(StreamDiagnosis { service, resolved, lanes, gaps, known, problems: checkup.notes })
+    Ok(StreamDiagnosis {
+        service,
+        resolved,
+        lanes,
+        gaps,
+        known,
+        problems: checkup.notes,
+    })
 }
 
 /// Lines that explain why a stream's messages wait in this table and the best way to free them.
@@ -157,31 +199,53 @@ pub async fn advice(
     table: WorkTable,
     settings: &Settings,
 ) -> Result<Vec<String>> {
-    let judging = MessageFilter { judge: judge_for(&[], settings)?, ..MessageFilter::default() };
-    let search = Search { scan_limit: SCAN_LIMIT, asked: false };
+    let judging = MessageFilter {
+        judge: judge_for(&[], settings)?,
+        ..MessageFilter::default()
+    };
+    let search = Search {
+        scan_limit: SCAN_LIMIT,
+        asked: false,
+    };
     let found = examine(tx, id, search, &[table], &judging, true).await?;
-    let in_the_way = |lane: &Diagnosed| matches!(lane.standing, Standing::Blocked | Standing::Stalled);
-    let lanes =
-        found.lanes.iter().map(|(lane, _)| lane).filter(|lane| in_the_way(lane) || is_about(lane, id));
+    let in_the_way =
+        |lane: &Diagnosed| matches!(lane.standing, Standing::Blocked | Standing::Stalled);
+    let lanes = found
+        .lanes
+        .iter()
+        .map(|(lane, _)| lane)
+        .filter(|lane| in_the_way(lane) || is_about(lane, id));
     Ok(lanes
         .flat_map(|lane| {
-            let best: Vec<_> =
-                useful(lane).into_iter().filter(|remedy| remedy.command.is_some()).take(1).collect();
-            [Some(lane.verdict.clone()), lane.why.clone()].into_iter().flatten().chain(choices(&best))
+            let best: Vec<_> = useful(lane)
+                .into_iter()
+                .filter(|remedy| remedy.command.is_some())
+                .take(1)
+                .collect();
+            [Some(lane.verdict.clone()), lane.why.clone()]
+                .into_iter()
+                .flatten()
+                .chain(choices(&best))
         })
         .collect())
 }
 
 /// A line for each remedy, followed by its command.
 fn choices(remedies: &[&Remedy]) -> Vec<String> {
-    let lines =
-        |remedy: &&Remedy| [Some(format!("{}: {}", remedy.name, remedy.effect)), remedy.command.clone()];
+    let lines = |remedy: &&Remedy| {
+        [
+            Some(format!("{}: {}", remedy.name, remedy.effect)),
+            remedy.command.clone(),
+        ]
+    };
     remedies.iter().flat_map(lines).flatten().collect()
 }
 
 /// Whether this message is the subject of the lane's diagnosis.
 fn is_about(lane: &Diagnosed, id: Uuid) -> bool {
-    lane.subject.as_ref().is_some_and(|(facts, _)| facts.row.message_id == id)
+    lane.subject
+        .as_ref()
+        .is_some_and(|(facts, _)| facts.row.message_id == id)
 }
 
 /// What one service knows of the stream.
@@ -205,20 +269,32 @@ async fn judged(
     let rows: Vec<Option<WorkRow>> = lanes.iter().map(subject).collect();
     let known: Vec<&WorkRow> = rows.iter().flatten().collect();
     let mut judged = judged_rows(tx, filter, judges, &known).await?.into_iter();
-    let judgements = rows.iter().map(|row| row.as_ref().and_then(|_| judged.next()?.judgement));
-    let advised = lanes.into_iter().zip(judgements).map(|(mut lane, judgement)| {
-        lane.advise(judgement.as_ref().map(|found| found.verdict));
-        (lane, judgement)
-    });
+    let judgements = rows
+        .iter()
+        .map(|row| row.as_ref().and_then(|_| judged.next()?.judgement));
+    let advised = lanes
+        .into_iter()
+        .zip(judgements)
+        .map(|(mut lane, judgement)| {
+            lane.advise(judgement.as_ref().map(|found| found.verdict));
+            (lane, judgement)
+        });
     let lanes: Vec<(Diagnosed, Option<Judgement>)> = advised.collect();
-    let passes =
-        |judgement: &Option<Judgement>| filter.admits_verdict(judgement.as_ref().map(|found| found.verdict));
-    Ok(lanes.into_iter().filter(|(_, judgement)| passes(judgement)).collect())
+    let passes = |judgement: &Option<Judgement>| {
+        filter.admits_verdict(judgement.as_ref().map(|found| found.verdict))
+    };
+    Ok(lanes
+        .into_iter()
+        .filter(|(_, judgement)| passes(judgement))
+        .collect())
 }
 
 /// If the id is not a stream's, says what it is and which stream it belongs to.
 fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
-    let source = resolved.source_table.as_ref().filter(|_| !resolved.is_stream)?;
+    let source = resolved
+        .source_table
+        .as_ref()
+        .filter(|_| !resolved.is_stream)?;
     let what = match (resolved.dead_letter_id, source.as_str()) {
         (Some(dead), _) if dead == id => "a dead letter".to_owned(),
         (Some(_), _) => "a dead-lettered message".to_owned(),
@@ -238,7 +314,10 @@ fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
 
 /// The remedies worth showing. If the message neither fails nor blocks others, only those that make it run sooner.
 fn useful(lane: &Diagnosed) -> Vec<&Remedy> {
-    let fails = lane.subject.as_ref().is_some_and(|(facts, _)| facts.row.status.is_failed());
+    let fails = lane
+        .subject
+        .as_ref()
+        .is_some_and(|(facts, _)| facts.row.status.is_failed());
     let calm = matches!(lane.standing, Standing::Waiting | Standing::Moving) && !fails;
     let is_useful = |remedy: &&Remedy| match calm {
         true => remedy.hastens(),
@@ -272,7 +351,11 @@ impl LaneReport {
     }
 
     fn error(&self) -> Option<&str> {
-        self.subject()?.error.as_deref().map(first_line).filter(|line| !line.is_empty())
+        self.subject()?
+            .error
+            .as_deref()
+            .map(first_line)
+            .filter(|line| !line.is_empty())
     }
 
     /// The number of rows behind a blocking head, and whether that number is exact.
@@ -281,12 +364,16 @@ impl LaneReport {
     }
 
     fn commands(&self) -> impl Iterator<Item = &String> {
-        useful(&self.diagnosis).into_iter().filter_map(|remedy| remedy.command.as_ref())
+        useful(&self.diagnosis)
+            .into_iter()
+            .filter_map(|remedy| remedy.command.as_ref())
     }
 
     /// The raw columns of a subject that no rule explains.
     fn unexplained_columns(&self) -> Option<Value> {
-        let row = self.subject().filter(|_| matches!(self.cause(), Some(Cause::Unknown)))?;
+        let row = self
+            .subject()
+            .filter(|_| matches!(self.cause(), Some(Cause::Unknown)))?;
         Some(json!({
             "status": row.status.bits(), "instance_id": row.instance_id, "lease_expiry": row.lease_expiry,
             "scheduled_for": row.scheduled_for, "processed_at": row.processed_at,
@@ -298,7 +385,11 @@ impl LaneReport {
 /// Nested rows, or null if there are none.
 fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Cell {
     let mut rows = rows.into_iter().peekable();
-    if rows.peek().is_some() { Rows::of(fields, rows).into() } else { Cell::None }
+    if rows.peek().is_some() {
+        Rows::of(fields, rows).into()
+    } else {
+        Cell::None
+    }
 }
 
 const FURTHER: &[Field<(RowFacts, Cause)>] = &[
@@ -306,9 +397,12 @@ const FURTHER: &[Field<(RowFacts, Cause)>] = &[
         .shows(|(facts, _)| facts.row.message_id.into()),
     Column::new("cause", "why it isn't running").shows(|(_, cause)| cause.name().into()),
     Column::new("since", "when it was created").shows(|(facts, _)| facts.row.created_at.into()),
-    Column::new("next_at", "when the next automatic action is due; infinity means never")
-        .ahead()
-        .shows(|(_, cause)| cause.next_at().into()),
+    Column::new(
+        "next_at",
+        "when the next automatic action is due; infinity means never",
+    )
+    .ahead()
+    .shows(|(_, cause)| cause.next_at().into()),
     Column::new("attempts", "number of times it has been claimed")
         .right()
         .shows(|(facts, _)| facts.row.attempts.into()),
@@ -317,25 +411,38 @@ const FURTHER: &[Field<(RowFacts, Cause)>] = &[
 ];
 
 const REMEDIES: &[Field<Remedy>] = &[
-    Column::new("remedy", "wait, retry, release, park or promote").shows(|remedy| remedy.name.into()),
-    Column::new("claimable", "number of rows in the stream that become claimable; null if unknown")
-        .right()
-        .shows(|remedy| remedy.claimable.into()),
-    Column::new("still_blocked_by", "number of rows that still block the stream")
-        .right()
-        .shows(|remedy| remedy.still_blocked_by.into()),
+    Column::new("remedy", "wait, retry, release, park or promote")
+        .shows(|remedy| remedy.name.into()),
+    Column::new(
+        "claimable",
+        "number of rows in the stream that become claimable; null if unknown",
+    )
+    .right()
+    .shows(|remedy| remedy.claimable.into()),
+    Column::new(
+        "still_blocked_by",
+        "number of rows that still block the stream",
+    )
+    .right()
+    .shows(|remedy| remedy.still_blocked_by.into()),
     Column::new("effect", "effect on the message and the messages behind it")
         .whole()
         .shows(|remedy| remedy.effect.clone().into()),
-    Column::new("command", "command to run; null if none is needed or none would help")
-        .wide()
-        .whole()
-        .shows(|remedy| remedy.command.clone().into()),
+    Column::new(
+        "command",
+        "command to run; null if none is needed or none would help",
+    )
+    .wide()
+    .whole()
+    .shows(|remedy| remedy.command.clone().into()),
 ];
 
-const CHOICES: &[Field<String>] = &[Column::new("choice", "a remedy and its effect, or its command")
-    .whole()
-    .shows(|line| line.as_str().into())];
+const CHOICES: &[Field<String>] =
+    &[
+        Column::new("choice", "a remedy and its effect, or its command")
+            .whole()
+            .shows(|line| line.as_str().into()),
+    ];
 
 const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
     .whole()

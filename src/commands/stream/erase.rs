@@ -38,7 +38,10 @@ impl Erase {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut streams = self.ids;
         if self.all {
-            let left = context.store.read(async |tx| erasure::leftovers(tx, None).await).await?;
+            let left = context
+                .store
+                .read(async |tx| erasure::leftovers(tx, None).await)
+                .await?;
             streams.extend(left.iter().map(|left| left.stream_id));
         }
         streams.sort_unstable();

@@ -15,7 +15,10 @@ use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
-#[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "there is one, and it lives for the whole run"
+)]
 pub enum Command {
     /// Explain why a stream is stuck and how to fix it, or list all blocked streams
     Blocked(blocked::Blocked),

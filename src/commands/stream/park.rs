@@ -41,11 +41,17 @@ impl Park {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
         let filter = WorkFilter {
-            messages: MessageFilter { stream_ids: vec![stream], ..MessageFilter::default() },
+            messages: MessageFilter {
+                stream_ids: vec![stream],
+                ..MessageFilter::default()
+            },
             ..WorkFilter::default()
         };
         let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
-        let chosen = Chosen::new(verb.members(Members::work_rows(filter)), json!({"quarantine": stream}));
+        let chosen = Chosen::new(
+            verb.members(Members::work_rows(filter)),
+            json!({"quarantine": stream}),
+        );
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
             "Parked messages block the stream's later messages. In the inbox, only events that aren't stored yet do.",

@@ -137,7 +137,9 @@ impl Position for EntryKey {
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        let [stream, table, perspective, at, tie, dead_letter] = parts else { return None };
+        let [stream, table, perspective, at, tie, dead_letter] = parts else {
+            return None;
+        };
         Some(Self {
             stream_id: parse_uuid(stream).ok()?,
             table_number: table.parse().ok()?,
@@ -162,7 +164,11 @@ pub(in crate::commands) fn explained(
                 _ if facts.row.was_refused() => "refused",
                 Cause::NotBlocked if facts.row.processed_at.is_some() => "done",
                 Cause::AwaitsStreamHead => "blocked",
-                cause if !blocking && entry.before > 0 && !matches!(cause, Cause::LiveLease { .. }) => {
+                cause
+                    if !blocking
+                        && entry.before > 0
+                        && !matches!(cause, Cause::LiveLease { .. }) =>
+                {
                     "blocked"
                 }
                 Cause::NotBlocked => "claimable",
@@ -170,9 +176,11 @@ pub(in crate::commands) fn explained(
             };
             (state.to_owned(), cause.next_at(), blocking)
         }
-        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
-            (format!("dead-letter-{}", letter.recovery_status), letter.next_recovery_at, false)
-        }
+        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => (
+            format!("dead-letter-{}", letter.recovery_status),
+            letter.next_recovery_at,
+            false,
+        ),
         _ => ("unknown".to_owned(), None, false),
     }
 }
@@ -211,12 +219,19 @@ impl ExplainedEntry {
     }
 
     fn error(&self) -> Option<&str> {
-        self.either(|work| &work.error, |letter| &letter.error_text)?.as_deref().map(first_line)
+        self.either(|work| &work.error, |letter| &letter.error_text)?
+            .as_deref()
+            .map(first_line)
     }
 
     fn state_cell(&self) -> Cell {
         match self.state.as_str() {
-            "claimable" => WordAt { word: "claimable", shown: "can run now", at: None }.into(),
+            "claimable" => WordAt {
+                word: "claimable",
+                shown: "can run now",
+                at: None,
+            }
+            .into(),
             state => self.content().map(|_| state).into(),
         }
     }
@@ -248,7 +263,12 @@ impl listing::List for StreamRows {
         self.known |= !entries.is_empty();
         let explain = |entry: Entry| {
             let (state, next_at, blocks) = explained(&entry, &around);
-            ExplainedEntry { entry, state, next_at, blocks }
+            ExplainedEntry {
+                entry,
+                state,
+                next_at,
+                blocks,
+            }
         };
         Ok(entries.into_iter().map(explain).collect())
     }
@@ -262,8 +282,16 @@ impl listing::List for StreamRows {
     }
 
     fn known(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
-        let EntryKey { stream_id: stream, perspective, dead_letter_id: dead, .. } = &row.entry.key;
-        let mut known = vec![("stream_id", (*stream).into()), ("message_id", row.entry.message_id.into())];
+        let EntryKey {
+            stream_id: stream,
+            perspective,
+            dead_letter_id: dead,
+            ..
+        } = &row.entry.key;
+        let mut known = vec![
+            ("stream_id", (*stream).into()),
+            ("message_id", row.entry.message_id.into()),
+        ];
         if !dead.is_nil() {
             known.push(("dead_letter_id", (*dead).into()));
         }

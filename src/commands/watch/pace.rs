@@ -19,7 +19,12 @@ pub struct Pace {
 impl Pace {
     /// Starts after a first sample that `began` at this time.
     pub fn new(every: Duration, began: Instant) -> Self {
-        Self { every, began: Some(began), sample: began.elapsed(), busy: began.elapsed() }
+        Self {
+            every,
+            began: Some(began),
+            sample: began.elapsed(),
+            busy: began.elapsed(),
+        }
     }
 
     pub fn sampled(&mut self, took: Duration) {
@@ -37,14 +42,16 @@ impl Pace {
 
     fn interval(&self) -> Duration {
         let stretch = self.busy.div_duration_f64(self.sample.max(CHEAP)).max(1.0);
-        let stretched =
-            Duration::try_from_secs_f64(self.every.as_secs_f64() * stretch).unwrap_or(Duration::MAX);
+        let stretched = Duration::try_from_secs_f64(self.every.as_secs_f64() * stretch)
+            .unwrap_or(Duration::MAX);
         stretched.max(self.busy.saturating_mul(IDLE_FACTOR))
     }
 
     /// The time until the next sample.
     pub fn wait(&self) -> Duration {
-        self.began.map_or(Duration::ZERO, |began| self.interval().saturating_sub(began.elapsed()))
+        self.began.map_or(Duration::ZERO, |began| {
+            self.interval().saturating_sub(began.elapsed())
+        })
     }
 }
 

@@ -41,15 +41,19 @@ impl Watch {
     /// Shows the service on the triage screen, or prints samples in a machine format.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.every < MIN_INTERVAL {
-            return Err(Error::usage("--every must be at least 500ms").hint("try `--every 1s` or longer"));
+            return Err(
+                Error::usage("--every must be at least 500ms").hint("try `--every 1s` or longer")
+            );
         }
         context.store.scope().single()?;
         match context.console.layout().format {
             Format::Table => self.live(context).await,
             Format::Ndjson => self.stream(context).await,
             _ if self.samples.is_some() => self.report(context).await,
-            _ => Err(Error::usage("this output format needs a fixed number of samples")
-                .hint("pass `--samples N`, or use `-o ndjson` for one line per sample")),
+            _ => Err(
+                Error::usage("this output format needs a fixed number of samples")
+                    .hint("pass `--samples N`, or use `-o ndjson` for one line per sample"),
+            ),
         }
     }
 
@@ -61,7 +65,11 @@ impl Watch {
     }
 
     fn options(self, context: &Context<'_>) -> CheckOptions {
-        CheckOptions { streams: WORST, for_people: true, ..CheckOptions::of(context, self.min_attempts) }
+        CheckOptions {
+            streams: WORST,
+            for_people: true,
+            ..CheckOptions::of(context, self.min_attempts)
+        }
     }
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -72,9 +80,13 @@ impl Watch {
             let (sample, pace) = match self.fetch(context).await {
                 // An endless run outlasts a restart of the server, but a wrong address fails at once.
                 Err(error)
-                    if error.status() == ExitStatus::Unavailable && self.samples.is_none() && count > 0 =>
+                    if error.status() == ExitStatus::Unavailable
+                        && self.samples.is_none()
+                        && count > 0 =>
                 {
-                    context.console.warn(&format!("sample skipped: {}", error.with_causes()));
+                    context
+                        .console
+                        .warn(&format!("sample skipped: {}", error.with_causes()));
                     tokio::time::sleep(self.every).await;
                     continue;
                 }
@@ -83,7 +95,8 @@ impl Watch {
             let sample = sample.after(before.as_ref());
             let mut line = context.console.report(&KIND)?;
             line.row(&KIND, &sample).map_err(output_failure)?;
-            line.finish(None, &sample::summary(1)).map_err(output_failure)?;
+            line.finish(None, &sample::summary(1))
+                .map_err(output_failure)?;
             before = Some(sample);
             // The warning about partial counts is normally printed when the command ends, which an endless run never
             // does.
@@ -111,14 +124,28 @@ impl Watch {
     }
 
     async fn live(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if !context.console.on_terminal() || context.env.var("TERM").is_none_or(|term| term == "dumb") {
-            return Err(Error::usage("the triage screen needs a terminal").hint(format!(
-                "use `-o ndjson` for one line per sample, or {} for a single snapshot",
-                command!("overview")
-            )));
+        if !context.console.on_terminal()
+            || context.env.var("TERM").is_none_or(|term| term == "dumb")
+        {
+            return Err(
+                Error::usage("the triage screen needs a terminal").hint(format!(
+                    "use `-o ndjson` for one line per sample, or {} for a single snapshot",
+                    command!("overview")
+                )),
+            );
         }
-        let Self { every, samples, read_only, .. } = self;
-        let options = triage::Options { checks: self.options(context), every, samples, read_only };
+        let Self {
+            every,
+            samples,
+            read_only,
+            ..
+        } = self;
+        let options = triage::Options {
+            checks: self.options(context),
+            every,
+            samples,
+            read_only,
+        };
         Box::pin(triage::run(context, options)).await
     }
 }

@@ -43,23 +43,48 @@ impl Sample {
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Self> {
         let service = Vitals::fetch(store, options).await?.pop();
         let mut vitals = service.ok_or_else(|| Error::bug("no service was sampled"))?;
-        let counters = vitals.ask(store, async |tx| vitals::counters(tx).await).await.unwrap_or_default();
-        let operations =
-            vitals.ask(store, async |tx| activity::open_operations(tx, WORST).await).await.flatten();
-        Ok(Self { vitals, counters, since: None, previous_counters: Vec::new(), operations })
+        let counters = vitals
+            .ask(store, async |tx| vitals::counters(tx).await)
+            .await
+            .unwrap_or_default();
+        let operations = vitals
+            .ask(store, async |tx| activity::open_operations(tx, WORST).await)
+            .await
+            .flatten();
+        Ok(Self {
+            vitals,
+            counters,
+            since: None,
+            previous_counters: Vec::new(),
+            operations,
+        })
     }
 
     /// Makes `previous` the baseline for [`Self::flow`].
     pub fn after(self, previous: Option<&Self>) -> Self {
-        let Some(previous) = previous else { return self };
-        Self { since: Some(previous.vitals.now), previous_counters: previous.counters.clone(), ..self }
+        let Some(previous) = previous else {
+            return self;
+        };
+        Self {
+            since: Some(previous.vitals.now),
+            previous_counters: previous.counters.clone(),
+            ..self
+        }
     }
 
     /// A table's flow since the previous sample. `None` for the first sample, or if the counters were reset in between.
     fn flow(&self, table: &str) -> Option<Flow> {
-        let of = |counters: &[Counter]| counters.iter().find(|counter| counter.table_name == table).cloned();
+        let of = |counters: &[Counter]| {
+            counters
+                .iter()
+                .find(|counter| counter.table_name == table)
+                .cloned()
+        };
         let (now, then) = (of(&self.counters)?, of(&self.previous_counters)?);
-        let flow = Flow { stored: now.stored - then.stored, taken: now.taken - then.taken };
+        let flow = Flow {
+            stored: now.stored - then.stored,
+            taken: now.taken - then.taken,
+        };
         (flow.stored >= 0 && flow.taken >= 0).then_some(flow)
     }
 
@@ -69,11 +94,18 @@ impl Sample {
             counts: self.vitals.table(table),
             flow: self.flow(table.wh_name()),
         };
-        self.vitals.states.is_some().then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
+        self.vitals
+            .states
+            .is_some()
+            .then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
     }
 
     fn died(&self) -> Option<i64> {
-        self.vitals.dead_letters.as_ref().and(self.flow("wh_dead_letters")).map(|flow| flow.stored)
+        self.vitals
+            .dead_letters
+            .as_ref()
+            .and(self.flow("wh_dead_letters"))
+            .map(|flow| flow.stored)
     }
 
     pub(super) fn dead_letters_per_minute(&self) -> Option<i64> {
@@ -82,7 +114,10 @@ impl Sample {
     }
 
     fn reasons(&self) -> Option<Rows> {
-        Some(Rows::of(REASONS, self.vitals.dead_letters.as_ref()?.unrecovered_by_reason()))
+        Some(Rows::of(
+            REASONS,
+            self.vitals.dead_letters.as_ref()?.unrecovered_by_reason(),
+        ))
     }
 }
 
@@ -105,29 +140,40 @@ fn table_of(lane: &Blocked) -> String {
 }
 
 pub(super) fn summary(samples: u64) -> Summary {
-    [("samples".to_owned(), json!(samples))].into_iter().collect()
+    [("samples".to_owned(), json!(samples))]
+        .into_iter()
+        .collect()
 }
 
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows that are claimable, based on row state alone")
-        .right()
-        .shows(|row| row.count(WorkState::Waiting).into()),
+    Column::new(
+        "waiting",
+        "unprocessed rows that are claimable, based on row state alone",
+    )
+    .right()
+    .shows(|row| row.count(WorkState::Waiting).into()),
     Column::new("leased", "rows leased by an instance")
         .right()
         .shows(|row| row.count(WorkState::Leased).into()),
     Column::new("retrying", "failed rows waiting for a retry")
         .right()
         .shows(|row| row.count(WorkState::Retrying).into()),
-    Column::new("scheduled", "rows scheduled for later that have never failed")
-        .right()
-        .shows(|row| row.count(WorkState::Scheduled).into()),
+    Column::new(
+        "scheduled",
+        "rows scheduled for later that have never failed",
+    )
+    .right()
+    .shows(|row| row.count(WorkState::Scheduled).into()),
     Column::new("parked", "rows parked indefinitely")
         .right()
         .shows(|row| row.count(WorkState::Parked).into()),
-    Column::new("poison", "rows in any state that have reached --min-attempts")
-        .right()
-        .shows(|row| row.counts.map(|counts| counts.poison).into()),
+    Column::new(
+        "poison",
+        "rows in any state that have reached --min-attempts",
+    )
+    .right()
+    .shows(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new("oldest_waiting", "when the oldest waiting row was stored")
         .shows(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
@@ -142,20 +188,31 @@ const TABLES: &[Field<TableRow>] = &[
 ];
 
 const REASONS: &[Field<(FailureReason, i64)>] = &[
-    Column::new("failure_reason", "the failure reason").shows(|(reason, _)| reason.to_string().into()),
-    Column::new("count", "dead letters that are neither recovered nor given up")
-        .right()
-        .shows(|&(_, count)| count.into()),
+    Column::new("failure_reason", "the failure reason")
+        .shows(|(reason, _)| reason.to_string().into()),
+    Column::new(
+        "count",
+        "dead letters that are neither recovered nor given up",
+    )
+    .right()
+    .shows(|&(_, count)| count.into()),
 ];
 
 const STREAMS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null if the row has none").shows(|row| row.lane.stream_id().into()),
+    Column::new("stream_id", "the stream; null if the row has none")
+        .shows(|row| row.lane.stream_id().into()),
     Column::new("table", "the work table: outbox, inbox or perspective")
         .shows(|row| table_of(&row.lane).into()),
-    Column::new("cause", "why the head is not progressing, as in stream-diagnosis")
-        .shows(|row| row.cause.as_ref().map(Cause::name).into()),
-    Column::new("stalled", "whether the head is stuck until someone intervenes")
-        .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
+    Column::new(
+        "cause",
+        "why the head is not progressing, as in stream-diagnosis",
+    )
+    .shows(|row| row.cause.as_ref().map(Cause::name).into()),
+    Column::new(
+        "stalled",
+        "whether the head is stuck until someone intervenes",
+    )
+    .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
     Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
     Column::new("message_id", "the message at the head of the stream")
         .shows(|row| row.lane.place.head.into()),
@@ -168,15 +225,21 @@ const OPERATIONS: &[Field<OpenOperation>] = &[
         .shows(|operation| operation.state.clone().into()),
     Column::new("actor", "who planned it").shows(|operation| operation.actor.clone().into()),
     Column::new("started_at", "when it was planned").shows(|operation| operation.started_at.into()),
-    Column::new("matched", "number of items").right().shows(|operation| operation.matched.into()),
-    Column::new("done", "items changed").right().shows(|operation| operation.done.into()),
+    Column::new("matched", "number of items")
+        .right()
+        .shows(|operation| operation.matched.into()),
+    Column::new("done", "items changed")
+        .right()
+        .shows(|operation| operation.done.into()),
     Column::new("skipped", "items skipped because of their state")
         .right()
         .shows(|operation| operation.skipped.into()),
     Column::new("failed", "items that could not be changed")
         .right()
         .shows(|operation| operation.failed.into()),
-    Column::new("pending", "items not processed yet").right().shows(|operation| operation.pending.into()),
+    Column::new("pending", "items not processed yet")
+        .right()
+        .shows(|operation| operation.pending.into()),
 ];
 
 pub static KIND: Kind<Sample> = Kind {

@@ -25,7 +25,9 @@ impl Account {
         ["postgres", "nobody"]
             .iter()
             .find_map(|name| User::from_name(name).ok().flatten())
-            .map(|user| Self { dropped: Some((user.uid, user.gid)) })
+            .map(|user| Self {
+                dropped: Some((user.uid, user.gid)),
+            })
             .ok_or_else(|| {
                 Error::new(
                     ExitStatus::Unavailable,
@@ -48,7 +50,9 @@ impl Account {
         fs::create_dir_all(folder)?;
         let owner = fs::symlink_metadata(folder)?;
         let wanted = self.uid();
-        if !owner.is_dir() || (owner.uid() != wanted.as_raw() && owner.uid() != Uid::effective().as_raw()) {
+        if !owner.is_dir()
+            || (owner.uid() != wanted.as_raw() && owner.uid() != Uid::effective().as_raw())
+        {
             return Err(io::Error::new(
                 io::ErrorKind::PermissionDenied,
                 "not a directory owned by the expected user",
@@ -67,19 +71,25 @@ impl Account {
 
     /// Whether this user can traverse the path to `folder`. We assume that the current user can.
     pub fn can_reach(&self, folder: &Path) -> bool {
-        let Some((uid, gid)) = self.dropped else { return true };
-        folder.ancestors().skip(1).filter(|above| !above.as_os_str().is_empty()).all(|above| {
-            fs::metadata(above).map_or(true, |found| {
-                let search = if found.uid() == uid.as_raw() {
-                    0o100
-                } else if found.gid() == gid.as_raw() {
-                    0o010
-                } else {
-                    0o001
-                };
-                found.mode() & search != 0
+        let Some((uid, gid)) = self.dropped else {
+            return true;
+        };
+        folder
+            .ancestors()
+            .skip(1)
+            .filter(|above| !above.as_os_str().is_empty())
+            .all(|above| {
+                fs::metadata(above).map_or(true, |found| {
+                    let search = if found.uid() == uid.as_raw() {
+                        0o100
+                    } else if found.gid() == gid.as_raw() {
+                        0o010
+                    } else {
+                        0o001
+                    };
+                    found.mode() & search != 0
+                })
             })
-        })
     }
 
     fn uid(&self) -> Uid {

@@ -21,8 +21,13 @@ impl Binaries {
     /// Like [`look`](Self::look), but fails if the programs are missing.
     pub fn find() -> Result<Self> {
         Self::look()?.ok_or_else(|| {
-            Error::new(ExitStatus::Unavailable, "no PostgreSQL server binaries (postgres, initdb) found")
-                .hint(format!("install PostgreSQL 14 or later, or set {BIN_VARIABLE} to its bin directory"))
+            Error::new(
+                ExitStatus::Unavailable,
+                "no PostgreSQL server binaries (postgres, initdb) found",
+            )
+            .hint(format!(
+                "install PostgreSQL 14 or later, or set {BIN_VARIABLE} to its bin directory"
+            ))
         })
     }
 
@@ -39,9 +44,14 @@ impl Binaries {
         Self::in_folder(&folder).map(Some).ok_or_else(|| {
             Error::new(
                 ExitStatus::Unavailable,
-                format!("{BIN_VARIABLE} points to {}, which is missing postgres or initdb", folder.display()),
+                format!(
+                    "{BIN_VARIABLE} points to {}, which is missing postgres or initdb",
+                    folder.display()
+                ),
             )
-            .hint(format!("set {BIN_VARIABLE} to the bin directory of a PostgreSQL server, or unset it"))
+            .hint(format!(
+                "set {BIN_VARIABLE} to the bin directory of a PostgreSQL server, or unset it"
+            ))
         })
     }
 
@@ -49,13 +59,22 @@ impl Binaries {
     ///
     /// Symlinks are followed, because `psql` and the other programs are next to the real files.
     pub fn in_folder(folder: &Path) -> Option<Self> {
-        let complete = |folder: &Path| ["postgres", "initdb"].iter().all(|name| folder.join(name).is_file());
+        let complete = |folder: &Path| {
+            ["postgres", "initdb"]
+                .iter()
+                .all(|name| folder.join(name).is_file())
+        };
         if !complete(folder) {
             return None;
         }
         let target = folder.join("postgres").canonicalize().ok();
-        let target = target.as_deref().and_then(Path::parent).filter(|target| complete(target));
-        Some(Self { folder: target.unwrap_or(folder).to_path_buf() })
+        let target = target
+            .as_deref()
+            .and_then(Path::parent)
+            .filter(|target| complete(target));
+        Some(Self {
+            folder: target.unwrap_or(folder).to_path_buf(),
+        })
     }
 
     /// Path of whizbang `name`, which need not exist.
@@ -90,7 +109,10 @@ mod tests {
         assert_eq!(Binaries::in_folder(folder.path()), None);
         std::fs::write(folder.path().join("initdb"), "").unwrap();
         let binaries = Binaries::in_folder(folder.path()).unwrap();
-        assert_eq!(binaries.program("psql"), folder.path().canonicalize().unwrap().join("psql"));
+        assert_eq!(
+            binaries.program("psql"),
+            folder.path().canonicalize().unwrap().join("psql")
+        );
     }
 
     #[test]
@@ -101,13 +123,21 @@ mod tests {
             std::os::unix::fs::symlink(real.path().join(name), links.path().join(name)).unwrap();
         }
         let binaries = Binaries::in_folder(links.path()).unwrap();
-        assert_eq!(binaries.program("psql"), real.path().canonicalize().unwrap().join("psql"));
+        assert_eq!(
+            binaries.program("psql"),
+            real.path().canonicalize().unwrap().join("psql")
+        );
     }
 
     #[test]
     fn newer_versions_come_first() {
         let folders: Vec<_> = package_folders().collect();
-        let place = |wanted: &str| folders.iter().position(|folder| folder == Path::new(wanted)).unwrap();
+        let place = |wanted: &str| {
+            folders
+                .iter()
+                .position(|folder| folder == Path::new(wanted))
+                .unwrap()
+        };
         assert!(place("/usr/lib/postgresql/18/bin") < place("/usr/pgsql-17/bin"));
         assert!(place("/usr/pgsql-17/bin") < place("/usr/lib/postgresql/14/bin"));
     }

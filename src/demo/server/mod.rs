@@ -85,7 +85,8 @@ impl Server {
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
         let account = Account::for_server()?;
-        let folder = std::path::absolute(&spec.folder).map_err(|error| folder_error(&spec.folder, error))?;
+        let folder =
+            std::path::absolute(&spec.folder).map_err(|error| folder_error(&spec.folder, error))?;
         if !account.can_reach(&folder) {
             return Err(Error::new(
                 ExitStatus::Failed,
@@ -98,16 +99,23 @@ impl Server {
                 "choose a directory that other users can access, such as one under the temporary directory",
             ));
         }
-        account.own_folder(&folder).map_err(|error| folder_error(&folder, error))?;
+        account
+            .own_folder(&folder)
+            .map_err(|error| folder_error(&folder, error))?;
         let _starting = lock(&folder).map_err(|error| folder_error(&folder, error))?;
         if status(&folder) != Status::Absent
             && PidFile::read_live(&data_dir(&folder)).is_some_and(is_listening)
         {
-            return Err(Error::conflict(format!("a server is already running in {}", folder.display())));
+            return Err(Error::conflict(format!(
+                "a server is already running in {}",
+                folder.display()
+            )));
         }
         launch::initialise(&binaries, account, &folder, spec.durable)?;
         let socket_dir = socket_dir(&folder);
-        account.own_folder(&socket_dir).map_err(|error| folder_error(&socket_dir, error))?;
+        account
+            .own_folder(&socket_dir)
+            .map_err(|error| folder_error(&socket_dir, error))?;
 
         let (child, file) = launch::launch(&binaries, account, &folder, &socket_dir, spec)?;
         Ok(Self::describe(folder, binaries, &file, Some(child)))
@@ -125,21 +133,37 @@ impl Server {
     }
 
     fn describe(folder: PathBuf, binaries: Binaries, file: &PidFile, child: Option<Child>) -> Self {
-        let password = file.tcp.then(|| fs::read_to_string(folder.join("password")).ok()).flatten();
+        let password = file
+            .tcp
+            .then(|| fs::read_to_string(folder.join("password")).ok())
+            .flatten();
         let (pid, port, socket_dir) = (file.pid, file.port, file.socket_dir.clone());
-        Self { folder, binaries, pid, port, socket_dir, password, child }
+        Self {
+            folder,
+            binaries,
+            pid,
+            port,
+            socket_dir,
+            password,
+            child,
+        }
     }
 
     /// Tries a fast shutdown, then an immediate one after `patience`. Fails if the server belongs to another user.
     pub fn stop(&mut self, patience: Duration) -> Result<()> {
-        for (signal, limit) in [(Signal::SIGINT, patience), (Signal::SIGQUIT, Duration::from_secs(10))] {
+        for (signal, limit) in [
+            (Signal::SIGINT, patience),
+            (Signal::SIGQUIT, Duration::from_secs(10)),
+        ] {
             if self.has_ended() {
                 return Ok(());
             }
             match kill(self.pid, signal) {
                 Ok(()) | Err(Errno::ESRCH) => {}
                 Err(errno) => {
-                    return Err(Error::new(ExitStatus::Forbidden, "cannot stop the server").because(errno));
+                    return Err(
+                        Error::new(ExitStatus::Forbidden, "cannot stop the server").because(errno)
+                    );
                 }
             }
             let end = Instant::now() + limit;
@@ -150,7 +174,10 @@ impl Server {
                 thread::sleep(POLL);
             }
         }
-        Err(Error::new(ExitStatus::Failed, format!("the server (process {}) did not stop", self.pid)))
+        Err(Error::new(
+            ExitStatus::Failed,
+            format!("the server (process {}) did not stop", self.pid),
+        ))
     }
 
     #[must_use]
@@ -186,14 +213,20 @@ impl Server {
     pub fn url_as(&self, role: &str, database: &str) -> String {
         let socket = percent_encode(self.socket_dir.as_os_str().as_bytes());
         let database = percent_encode(database.as_bytes());
-        format!("postgresql:///{database}?host={socket}&port={}&user={role}", self.port)
+        format!(
+            "postgresql:///{database}?host={socket}&port={}&user={role}",
+            self.port
+        )
     }
 
     /// The superuser's loopback URL with its password, or `None` if TCP is off.
     pub fn tcp_url(&self, database: &str) -> Option<String> {
         let password = self.password.as_deref()?;
         let database = percent_encode(database.as_bytes());
-        Some(format!("postgresql://{SUPERUSER}:{password}@127.0.0.1:{}/{database}?sslmode=prefer", self.port))
+        Some(format!(
+            "postgresql://{SUPERUSER}:{password}@127.0.0.1:{}/{database}?sslmode=prefer",
+            self.port
+        ))
     }
 
     /// The superuser's password, which only TCP connections need.
@@ -263,7 +296,11 @@ fn socket_dir(folder: &Path) -> PathBuf {
         return folder.to_path_buf();
     }
     let digest = Sha256::digest(folder.as_os_str().as_bytes());
-    let name: String = digest.iter().take(6).map(|byte| format!("{byte:02x}")).collect();
+    let name: String = digest
+        .iter()
+        .take(6)
+        .map(|byte| format!("{byte:02x}"))
+        .collect();
     std::env::temp_dir().join(format!("whizbang-{name}"))
 }
 
@@ -288,7 +325,11 @@ fn percent_encode(bytes: &[u8]) -> String {
 }
 
 fn folder_error(folder: &Path, error: std::io::Error) -> Error {
-    Error::new(ExitStatus::Failed, format!("cannot use the directory {}", folder.display())).because(error)
+    Error::new(
+        ExitStatus::Failed,
+        format!("cannot use the directory {}", folder.display()),
+    )
+    .because(error)
 }
 
 #[cfg(test)]

@@ -32,13 +32,20 @@ impl PidFile {
 
     fn parse(text: &str) -> Option<Self> {
         let lines: Vec<&str> = text.lines().collect();
-        let pid = lines.first()?.trim().parse::<i32>().ok().filter(|pid| *pid > 1)?;
+        let pid = lines
+            .first()?
+            .trim()
+            .parse::<i32>()
+            .ok()
+            .filter(|pid| *pid > 1)?;
         Some(Self {
             pid: Pid::from_raw(pid),
             port: lines.get(3)?.trim().parse().ok()?,
             socket_dir: PathBuf::from(lines.get(4)?),
             tcp: !lines.get(5)?.trim().is_empty(),
-            ready: lines.get(7).is_some_and(|state| ["ready", "standby"].contains(&state.trim())),
+            ready: lines
+                .get(7)
+                .is_some_and(|state| ["ready", "standby"].contains(&state.trim())),
         })
     }
 }
@@ -51,13 +58,20 @@ mod tests {
     fn reads_a_ready_server() {
         let text = "4711\n/x/data\n1790000000\n5433\n/x\n127.0.0.1\n  1234 0\nready   \n";
         let file = PidFile::parse(text).unwrap();
-        assert_eq!((file.pid.as_raw(), file.port, file.tcp, file.ready), (4711, 5433, true, true));
+        assert_eq!(
+            (file.pid.as_raw(), file.port, file.tcp, file.ready),
+            (4711, 5433, true, true)
+        );
         assert_eq!(file.socket_dir, PathBuf::from("/x"));
     }
 
     #[test]
     fn a_starting_server_is_not_ready_and_an_incomplete_file_is_ignored() {
-        assert!(!PidFile::parse("4711\n/x\n17\n5432\n/x\n\n 1 0\nstarting\n").unwrap().ready);
+        assert!(
+            !PidFile::parse("4711\n/x\n17\n5432\n/x\n\n 1 0\nstarting\n")
+                .unwrap()
+                .ready
+        );
         assert!(!PidFile::parse("4711\n/x\n17\n5432\n/x\n\n").unwrap().tcp);
         assert_eq!(PidFile::parse("4711\n/x\n17\n"), None);
         assert_eq!(PidFile::parse("-4711\n/x\n17\n5432\n/x\n\n"), None);

@@ -18,14 +18,18 @@ pub struct Acknowledged {
 impl Acknowledged {
     /// Whether the acknowledgement still silences the check.
     pub fn holds(&self, now: Instant, state: State, measured: &[Measured]) -> bool {
-        now < self.until && state <= self.state && !measured.iter().any(|one| self.got_worse(now, one))
+        now < self.until
+            && state <= self.state
+            && !measured.iter().any(|one| self.got_worse(now, one))
     }
 
     /// Whether a value is further out of range than when it was acknowledged.
     ///
     /// Ages grow anyway, so an age is only worse if it has grown by more than the elapsed time.
     fn got_worse(&self, now: Instant, measured: &Measured) -> bool {
-        let Some(number) = measured.value.number() else { return false };
+        let Some(number) = measured.value.number() else {
+            return false;
+        };
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
         let then = self.numbers.get(&measured.label);
         // Ages are whole seconds, so allow one second for rounding.
@@ -48,16 +52,28 @@ mod tests {
     use super::*;
 
     fn measured(unit: Unit, number: f64) -> Vec<Measured> {
-        let thresholds = Thresholds { warning: "5".parse().ok(), critical: "100".parse().ok() };
-        vec![Measured { label: "x".to_owned(), unit, value: Value::Known(number), thresholds }]
+        let thresholds = Thresholds {
+            warning: "5".parse().ok(),
+            critical: "100".parse().ok(),
+        };
+        vec![Measured {
+            label: "x".to_owned(),
+            unit,
+            value: Value::Known(number),
+            thresholds,
+        }]
     }
 
     fn holds(unit: Unit, then: f64, now: f64, after: u64) -> bool {
         let state = |number| measured(unit, number)[0].state();
         let at = Instant::from_unix_micros(0);
         let until = at.saturating_add(Duration::from_secs(3600));
-        let acknowledged =
-            Acknowledged { state: state(then), numbers: numbers(&measured(unit, then)), at, until };
+        let acknowledged = Acknowledged {
+            state: state(then),
+            numbers: numbers(&measured(unit, then)),
+            at,
+            until,
+        };
         let later = at.saturating_add(Duration::from_secs(after));
         acknowledged.holds(later, state(now), &measured(unit, now))
     }
@@ -86,7 +102,10 @@ mod tests {
     #[test]
     fn an_age_may_grow_as_fast_as_time() {
         assert!(holds(Unit::Age, 10.0, 70.0, 60));
-        assert!(!holds(Unit::Age, 10.0, 75.0, 60), "something older turned up");
+        assert!(
+            !holds(Unit::Age, 10.0, 75.0, 60),
+            "something older turned up"
+        );
         assert!(!holds(Unit::Age, 10.0, 130.0, 120), "it became critical");
     }
 }

@@ -75,12 +75,18 @@ pub enum Value {
 }
 
 impl Value {
-    #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
+    #[allow(
+        clippy::cast_precision_loss,
+        reason = "counts of rows are far below 2^53"
+    )]
     pub fn count(count: i64) -> Self {
         Self::Known(count as f64)
     }
 
-    #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
+    #[allow(
+        clippy::cast_precision_loss,
+        reason = "counts of rows are far below 2^53"
+    )]
     pub fn at_least(count: i64) -> Self {
         Self::AtLeast(count as f64)
     }
@@ -108,13 +114,15 @@ impl Thresholds {
         let (warning, critical) = (self.warning.as_ref(), self.critical.as_ref());
         let (warns, alarms) = match *value {
             Value::Known(number) => {
-                let alerts = |range: Option<&Range>| Some(range.is_some_and(|range| range.alerts(number)));
+                let alerts =
+                    |range: Option<&Range>| Some(range.is_some_and(|range| range.alerts(number)));
                 (alerts(warning), alerts(critical))
             }
             Value::AtLeast(_) | Value::Unknown => {
                 let least = value.number().unwrap_or(f64::NEG_INFINITY);
-                let alerts =
-                    |range: Option<&Range>| range.map_or(Some(false), |range| range.alerts_from(least));
+                let alerts = |range: Option<&Range>| {
+                    range.map_or(Some(false), |range| range.alerts_from(least))
+                };
                 (alerts(warning), alerts(critical))
             }
         };
@@ -145,7 +153,10 @@ impl Measured {
 
 /// The numbers by label, for the audit log of an acknowledgement.
 pub fn numbers(measured: &[Measured]) -> BTreeMap<String, f64> {
-    measured.iter().filter_map(|one| Some((one.label.clone(), one.value.number()?))).collect()
+    measured
+        .iter()
+        .filter_map(|one| Some((one.label.clone(), one.value.number()?)))
+        .collect()
 }
 
 #[cfg(test)]
@@ -153,7 +164,10 @@ mod tests {
     use super::*;
 
     fn thresholds(warning: &str, critical: &str) -> Thresholds {
-        Thresholds { warning: warning.parse().ok(), critical: critical.parse().ok() }
+        Thresholds {
+            warning: warning.parse().ok(),
+            critical: critical.parse().ok(),
+        }
     }
 
     #[test]
@@ -167,9 +181,12 @@ mod tests {
     #[test]
     fn a_value_is_checked_against_both_ranges() {
         let bounds = thresholds("5", "10");
-        for (value, state) in
-            [(5.0, State::Ok), (6.0, State::Warning), (10.0, State::Warning), (11.0, State::Critical)]
-        {
+        for (value, state) in [
+            (5.0, State::Ok),
+            (6.0, State::Warning),
+            (10.0, State::Warning),
+            (11.0, State::Critical),
+        ] {
             assert_eq!(bounds.judge(&Value::Known(value)), state, "{value}");
         }
     }
@@ -178,19 +195,40 @@ mod tests {
     fn an_inconclusive_value_is_never_ok() {
         let bounds = thresholds("5", "10");
         assert_eq!(bounds.judge(&Value::AtLeast(0.0)), State::Unknown);
-        assert_eq!(bounds.judge(&Value::AtLeast(6.0)), State::Unknown, "it may be critical");
+        assert_eq!(
+            bounds.judge(&Value::AtLeast(6.0)),
+            State::Unknown,
+            "it may be critical"
+        );
         assert_eq!(bounds.judge(&Value::AtLeast(11.0)), State::Critical);
         // A greater value may be back in range.
-        assert_eq!(thresholds("", "5:").judge(&Value::AtLeast(1.0)), State::Unknown);
-        assert_eq!(thresholds("", "@1:5").judge(&Value::AtLeast(1.0)), State::Unknown);
+        assert_eq!(
+            thresholds("", "5:").judge(&Value::AtLeast(1.0)),
+            State::Unknown
+        );
+        assert_eq!(
+            thresholds("", "@1:5").judge(&Value::AtLeast(1.0)),
+            State::Unknown
+        );
         assert_eq!(thresholds("5", "").judge(&Value::Unknown), State::Unknown);
     }
 
     #[test]
     fn a_lower_bound_is_judged_if_greater_values_agree() {
         assert_eq!(thresholds("", "1:").judge(&Value::AtLeast(1.0)), State::Ok);
-        assert_eq!(thresholds("5", "").judge(&Value::AtLeast(6.0)), State::Warning);
-        assert_eq!(Thresholds::default().judge(&Value::Unknown), State::Ok, "it is held against nothing");
-        assert_eq!(thresholds("~:", "").judge(&Value::Unknown), State::Ok, "any number is good");
+        assert_eq!(
+            thresholds("5", "").judge(&Value::AtLeast(6.0)),
+            State::Warning
+        );
+        assert_eq!(
+            Thresholds::default().judge(&Value::Unknown),
+            State::Ok,
+            "it is held against nothing"
+        );
+        assert_eq!(
+            thresholds("~:", "").judge(&Value::Unknown),
+            State::Ok,
+            "any number is good"
+        );
     }
 }

@@ -8,8 +8,15 @@ use crate::domain::tools::text::escape_terminal;
 /// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
 pub fn perfdata(measured: &[Measured]) -> String {
     let mut text = String::new();
-    for Measured { label, unit, value, thresholds } in measured {
-        let range = |range: &Option<Range>| range.as_ref().map(Range::to_string).unwrap_or_default();
+    for Measured {
+        label,
+        unit,
+        value,
+        thresholds,
+    } in measured
+    {
+        let range =
+            |range: &Option<Range>| range.as_ref().map(Range::to_string).unwrap_or_default();
         let (warning, critical) = (range(&thresholds.warning), range(&thresholds.critical));
         let separator = if text.is_empty() { "" } else { " " };
         let label = plain(label).replace('=', "-").replace('\'', "''");
@@ -35,7 +42,10 @@ mod tests {
 
     #[test]
     fn each_number_has_its_label_unit_and_ranges() {
-        let thresholds = Thresholds { warning: "5:".parse().ok(), critical: "@1:2".parse().ok() };
+        let thresholds = Thresholds {
+            warning: "5:".parse().ok(),
+            critical: "@1:2".parse().ok(),
+        };
         let measured = |label: &str, unit, value| Measured {
             label: label.to_owned(),
             unit,
@@ -46,7 +56,10 @@ mod tests {
             perfdata(&[
                 measured("oldest", Unit::Age, Value::Known(90.0)),
                 measured("o'b=c|d\n", Unit::Count, Value::AtLeast(12_000_000.0)),
-                Measured { thresholds: Thresholds::default(), ..measured("x", Unit::Age, Value::Unknown) },
+                Measured {
+                    thresholds: Thresholds::default(),
+                    ..measured("x", Unit::Age, Value::Unknown)
+                },
             ]),
             "'oldest'=90s;5:;@1:2;0 'o''b-c¦d\\n'=12000000;5:;@1:2;0 'x'=U;;;0"
         );

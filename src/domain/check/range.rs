@@ -55,9 +55,16 @@ impl FromStr for Range {
         };
         let end = number(end, f64::INFINITY)?;
         if start > end {
-            return Err(format!("the start ({start}) is greater than the end ({end})"));
+            return Err(format!(
+                "the start ({start}) is greater than the end ({end})"
+            ));
         }
-        Ok(Self { start, end, inside, written: written.to_owned() })
+        Ok(Self {
+            start,
+            end,
+            inside,
+            written: written.to_owned(),
+        })
     }
 }
 
@@ -67,7 +74,9 @@ fn number(text: &str, empty: f64) -> Result<f64, String> {
     if text.is_empty() {
         return Ok(empty);
     }
-    let digits = text.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+'));
+    let digits = text
+        .bytes()
+        .all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+'));
     text.parse::<f64>()
         .ok()
         .filter(|number| digits && number.is_finite())
@@ -103,14 +112,20 @@ mod tests {
             (":10", &[11.0, -1.0], &[0.0]),
             ("@10", &[0.0, 10.0], &[-1.0, 11.0]),
         ] {
-            alerts.iter().for_each(|value| assert!(range(text).alerts(*value), "{text} at {value}"));
-            silent.iter().for_each(|value| assert!(!range(text).alerts(*value), "{text} at {value}"));
+            alerts
+                .iter()
+                .for_each(|value| assert!(range(text).alerts(*value), "{text} at {value}"));
+            silent
+                .iter()
+                .for_each(|value| assert!(!range(text).alerts(*value), "{text} at {value}"));
         }
     }
 
     #[test]
     fn invalid_ranges_are_refused() {
-        for text in ["", "@", "x", "20:10", "1:2:3", "nan", "inf:", "1e3", "10%", "0x1", "~", "-"] {
+        for text in [
+            "", "@", "x", "20:10", "1:2:3", "nan", "inf:", "1e3", "10%", "0x1", "~", "-",
+        ] {
             assert!(text.parse::<Range>().is_err(), "{text}");
         }
     }
@@ -121,7 +136,10 @@ mod tests {
         assert!(range("10").distance(12.0) < range("10").distance(13.0));
         assert!(range("10:").distance(9.0) < range("10:").distance(2.0));
         assert!(range("@10:20").distance(11.0) < range("@10:20").distance(15.0));
-        assert!(range("10").distance(10.0) < range("10").distance(10.5), "no alert is nearer than any");
+        assert!(
+            range("10").distance(10.0) < range("10").distance(10.5),
+            "no alert is nearer than any"
+        );
     }
 
     proptest! {

@@ -91,7 +91,10 @@ pub enum Unclaimed {
         lately: bool,
     },
     /// Another instance should have taken its partition over by now.
-    HandoverOverdue { instance_id: Option<Uuid>, deadline: Instant },
+    HandoverOverdue {
+        instance_id: Option<Uuid>,
+        deadline: Instant,
+    },
     /// These instances may take it and do not.
     NotTaken(Vec<Uuid>),
 }
@@ -131,7 +134,9 @@ impl Cause {
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
             Self::DeadLease(DeadLease::InstanceAlive { .. }) => "dead-lease-instance-alive",
             Self::Unclaimed(Unclaimed::NoInstance) => "unclaimed-no-instance",
-            Self::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. }) => "instance-not-claiming",
+            Self::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. }) => {
+                "instance-not-claiming"
+            }
             Self::Unclaimed(Unclaimed::NoValidMap) => "partition-map-invalid",
             Self::Unclaimed(Unclaimed::Owned { .. }) => "unclaimed-owned-by-another",
             Self::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => "partition-without-owner",
@@ -148,10 +153,12 @@ impl Cause {
             Self::NeverClaimable(NeverClaimable::EventBodyMissing) => "never-event-body-missing",
             Self::NeverClaimable(NeverClaimable::EventUnstamped) => "never-event-unstamped",
             Self::NeverClaimable(NeverClaimable::CursorLocked { .. }) => "cursor-locked",
-            Self::NeverClaimable(NeverClaimable::CursorRewinding | NeverClaimable::RewindOverdue) => {
-                "cursor-rewinding"
+            Self::NeverClaimable(
+                NeverClaimable::CursorRewinding | NeverClaimable::RewindOverdue,
+            ) => "cursor-rewinding",
+            Self::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. }) => {
+                "never-lease-without-end"
             }
-            Self::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. }) => "never-lease-without-end",
             Self::FinishedButScheduled(_) => "finished-but-scheduled",
             Self::NotBlocked => "not-blocked",
             Self::Unknown => "unknown",
@@ -163,15 +170,18 @@ impl Cause {
         match self {
             Self::Parked | Self::AtMostOnce(_) | Self::Unknown => true,
             Self::FinishedButScheduled(at) => *at == Instant::Infinity,
-            Self::NeverClaimable(never) => {
-                !matches!(never, NeverClaimable::CursorLocked { .. } | NeverClaimable::CursorRewinding)
-            }
+            Self::NeverClaimable(never) => !matches!(
+                never,
+                NeverClaimable::CursorLocked { .. } | NeverClaimable::CursorRewinding
+            ),
             Self::Unclaimed(Unclaimed::Owned { live, .. }) => !live,
             Self::Unclaimed(Unclaimed::NoPartitionOwner { lately, .. }) => !lately,
             Self::Unclaimed(
                 Unclaimed::HandoverOverdue { .. } | Unclaimed::AllIdle | Unclaimed::NoValidMap,
             ) => true,
-            Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => *expires == Instant::Infinity,
+            Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
+                *expires == Instant::Infinity
+            }
             _ => false,
         }
     }
@@ -188,7 +198,10 @@ impl Cause {
 
     /// Whether somebody has to look at the row: it neither runs nor is simply next.
     pub fn needs_attention(&self) -> bool {
-        !matches!(self, Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing(_))
+        !matches!(
+            self,
+            Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing(_)
+        )
     }
 
     /// Whether claims skip the row, so that later inbox rows overtake it.
@@ -201,9 +214,8 @@ impl Cause {
         match self {
             Self::RetryScheduled(at) | Self::FinishedButScheduled(at) => Some(*at),
             Self::Parked | Self::AtMostOnce(_) => Some(Instant::Infinity),
-            Self::LiveLease { expires, .. } | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-                Some(*expires)
-            }
+            Self::LiveLease { expires, .. }
+            | Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => Some(*expires),
             Self::NeverClaimable(NeverClaimable::CursorLocked { until }) => Some(*until),
             Self::InstanceStopped { freed_by, .. } => Some(*freed_by),
             Self::AwaitsSequence { until } => Some(*until),
@@ -288,7 +300,10 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
         }
     }
     let cursor = facts.cursor.as_ref()?;
-    match cursor.lock_expiry.filter(|expiry| *expiry > around.now() && cursor.lock_instance_id.is_some()) {
+    match cursor
+        .lock_expiry
+        .filter(|expiry| *expiry > around.now() && cursor.lock_instance_id.is_some())
+    {
         Some(until) => Some(NeverClaimable::CursorLocked { until }),
         None if !cursor.rewinding => None,
         None if cursor.rewind_is_overdue(around.now()) => Some(NeverClaimable::RewindOverdue),
@@ -299,14 +314,28 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
 fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
     let instance_id = row.instance_id?;
     let Some(expiry) = row.lease_expiry else {
-        return Some(Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { instance_id }));
+        return Some(Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd {
+            instance_id,
+        }));
     };
     Some(match (expiry >= around.now(), around.live(instance_id)) {
         (true, true) if row.awaits_stream_head() => Cause::AwaitsStreamHead,
-        (true, true) => Cause::LiveLease { instance_id, expires: expiry },
-        (true, false) => Cause::DeadLease(DeadLease::InstanceGone { instance_id, expires: expiry }),
-        (false, true) => Cause::DeadLease(DeadLease::InstanceAlive { instance_id, expired: expiry }),
-        (false, false) => Cause::DeadLease(DeadLease::NotReclaimed { instance_id, expired: expiry }),
+        (true, true) => Cause::LiveLease {
+            instance_id,
+            expires: expiry,
+        },
+        (true, false) => Cause::DeadLease(DeadLease::InstanceGone {
+            instance_id,
+            expires: expiry,
+        }),
+        (false, true) => Cause::DeadLease(DeadLease::InstanceAlive {
+            instance_id,
+            expired: expiry,
+        }),
+        (false, false) => Cause::DeadLease(DeadLease::NotReclaimed {
+            instance_id,
+            expired: expiry,
+        }),
     })
 }
 
@@ -322,7 +351,11 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
         return Cause::Unclaimed(Unclaimed::NoValidMap);
     }
     let claimers = around.claimers(facts);
-    let owner = facts.partition.map_or(facts.owner.map(|owner| owner.instance_id), |owner| owner.instance_id);
+    let owner = facts
+        .partition
+        .map_or(facts.owner.map(|owner| owner.instance_id), |owner| {
+            owner.instance_id
+        });
     let idle_owner = owner.filter(|owner| around.live(*owner) && around.idle(*owner).is_some());
     if let Some(instance_id) = idle_owner.filter(|_| claimers.is_empty()) {
         return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
@@ -343,15 +376,22 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
         Some(owner) if claimers.is_empty() => {
             let instance_id = owner.instance_id;
             match around.freed_by(instance_id) {
-                Some(freed_by) => Cause::InstanceStopped { instance_id, freed_by },
-                None => Cause::Unclaimed(Unclaimed::Owned { instance_id, live: around.live(instance_id) }),
+                Some(freed_by) => Cause::InstanceStopped {
+                    instance_id,
+                    freed_by,
+                },
+                None => Cause::Unclaimed(Unclaimed::Owned {
+                    instance_id,
+                    live: around.live(instance_id),
+                }),
             }
         }
         _ if claimers.is_empty() => Cause::Unknown,
         _ if !waits_long(&facts.row, around.now()) => Cause::NotBlocked,
-        Some(owner) if claimers == [owner.instance_id] => {
-            Cause::Unclaimed(Unclaimed::Owned { instance_id: owner.instance_id, live: true })
-        }
+        Some(owner) if claimers == [owner.instance_id] => Cause::Unclaimed(Unclaimed::Owned {
+            instance_id: owner.instance_id,
+            live: true,
+        }),
         _ => Cause::Unclaimed(Unclaimed::NotTaken(claimers)),
     }
 }
@@ -363,11 +403,20 @@ fn unclaimed_by_partition_map(
     around: &Circumstances,
 ) -> Unclaimed {
     let instance_id = partition.instance_id;
-    match partition.handover_deadline.filter(|deadline| *deadline < around.now()) {
-        Some(deadline) => Unclaimed::HandoverOverdue { instance_id, deadline },
+    match partition
+        .handover_deadline
+        .filter(|deadline| *deadline < around.now())
+    {
+        Some(deadline) => Unclaimed::HandoverOverdue {
+            instance_id,
+            deadline,
+        },
         None if claimers.is_empty() => {
             let lately = instance_id.is_some_and(|owner| around.freed_by(owner).is_some());
-            Unclaimed::NoPartitionOwner { instance_id, lately }
+            Unclaimed::NoPartitionOwner {
+                instance_id,
+                lately,
+            }
         }
         None => Unclaimed::NotTaken(claimers),
     }
@@ -375,6 +424,8 @@ fn unclaimed_by_partition_map(
 
 /// Whether the row has been due for longer than usual.
 fn waits_long(row: &WorkRow, now: Instant) -> bool {
-    let due = row.scheduled_for.map_or(row.created_at, |time| time.max(row.created_at));
+    let due = row
+        .scheduled_for
+        .map_or(row.created_at, |time| time.max(row.created_at));
     now.since(due).is_some_and(|waited| waited > USUAL_WAIT)
 }

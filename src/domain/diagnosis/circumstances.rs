@@ -148,7 +148,9 @@ pub struct Cursor {
 
 impl Cursor {
     pub(super) fn rewind_is_overdue(&self, now: Instant) -> bool {
-        self.rewind_flagged_at.and_then(|at| now.since(at)).is_some_and(|pending| pending > REWOUND_WITHIN)
+        self.rewind_flagged_at
+            .and_then(|at| now.since(at))
+            .is_some_and(|pending| pending > REWOUND_WITHIN)
     }
 }
 
@@ -200,7 +202,9 @@ impl Circumstances {
     }
 
     pub fn instance(&self, id: Uuid) -> Option<&InstanceFacts> {
-        self.instances.iter().find(|instance| instance.instance_id == id)
+        self.instances
+            .iter()
+            .find(|instance| instance.instance_id == id)
     }
 
     pub fn live(&self, id: Uuid) -> bool {
@@ -208,7 +212,9 @@ impl Circumstances {
     }
 
     pub(super) fn idle(&self, id: Uuid) -> Option<&IdleInstance> {
-        self.idle_instances.iter().find(|instance| instance.instance_id == id)
+        self.idle_instances
+            .iter()
+            .find(|instance| instance.instance_id == id)
     }
 
     fn may_claim(&self, id: Uuid) -> bool {
@@ -229,7 +235,13 @@ impl Circumstances {
         let others_since = self.living().map(|instance| instance.started_at).min()?;
         let window = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
         let silent = SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
-        Some(stopped.last_heartbeat_at.saturating_add(silent).max(others_since).saturating_add(MAINTENANCE))
+        Some(
+            stopped
+                .last_heartbeat_at
+                .saturating_add(silent)
+                .max(others_since)
+                .saturating_add(MAINTENANCE),
+        )
     }
 
     /// The [`removal`](Self::removal) time, if it is in the future.
@@ -244,7 +256,11 @@ impl Circumstances {
         let after = |one: &&InstanceFacts| {
             one.live || !any_instance_alive || self.freed_by(one.instance_id).is_some()
         };
-        self.instances.iter().filter(after).map(|instance| instance.instance_id).collect()
+        self.instances
+            .iter()
+            .filter(after)
+            .map(|instance| instance.instance_id)
+            .collect()
     }
 
     /// The instances that would claim the row if it were free and due.
@@ -252,7 +268,11 @@ impl Circumstances {
     /// The partition map decides first, then the stream's owner, then each instance's share by rank (facts §4).
     pub fn claimers(&self, facts: &RowFacts) -> Vec<Uuid> {
         if let Some(partition) = facts.partition {
-            return partition.instance_id.filter(|owner| self.may_claim(*owner)).into_iter().collect();
+            return partition
+                .instance_id
+                .filter(|owner| self.may_claim(*owner))
+                .into_iter()
+                .collect();
         }
         let living = self.ranked();
         let count = i32::try_from(living.len()).unwrap_or(i32::MAX).max(1);
@@ -260,10 +280,20 @@ impl Circumstances {
             None => facts.row.table != WorkTable::Perspective || !self.perspective_partitions,
             Some(partition) => i32::try_from(rank).is_ok_and(|rank| partition % count == rank),
         };
-        let owns = |instance: Uuid| facts.owner.is_some_and(|owner| owner.instance_id == instance);
-        let claims =
-            |rank: usize, instance: Uuid| owns(instance) || (share(rank) && !self.kept_from(facts, instance));
-        living.iter().enumerate().filter(|(rank, id)| claims(*rank, **id)).map(|(_, id)| *id).collect()
+        let owns = |instance: Uuid| {
+            facts
+                .owner
+                .is_some_and(|owner| owner.instance_id == instance)
+        };
+        let claims = |rank: usize, instance: Uuid| {
+            owns(instance) || (share(rank) && !self.kept_from(facts, instance))
+        };
+        living
+            .iter()
+            .enumerate()
+            .filter(|(rank, id)| claims(*rank, **id))
+            .map(|(_, id)| *id)
+            .collect()
     }
 
     /// The number of instances that claim work.
@@ -278,7 +308,10 @@ impl Circumstances {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
         }
-        let sole = self.stream_holders.first().filter(|_| self.stream_holders.len() == 1);
+        let sole = self
+            .stream_holders
+            .first()
+            .filter(|_| self.stream_holders.len() == 1);
         Some(sole.and_then(|holder| self.ranked().binary_search(holder).ok()))
     }
 
@@ -307,7 +340,8 @@ impl Circumstances {
         match facts.row.table {
             WorkTable::Perspective => owner.connected || self.instance(owner.instance_id).is_some(),
             WorkTable::Outbox | WorkTable::Inbox => {
-                self.live(owner.instance_id) && owner.lease_expiry.is_some_and(|expiry| expiry > self.now())
+                self.live(owner.instance_id)
+                    && owner.lease_expiry.is_some_and(|expiry| expiry > self.now())
             }
         }
     }

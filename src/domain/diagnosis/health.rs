@@ -109,7 +109,9 @@ impl Topic {
         let age = symptoms.since.and_then(|since| around.now().since(since));
         let age = age.map_or_else(|| "an unknown time".to_owned(), coarse);
         let name = symptoms.name.as_deref().unwrap_or_default();
-        let show_stream = symptoms.stream_id.map_or_else(doctor, |id| format!("stream blocked {id}"));
+        let show_stream = symptoms
+            .stream_id
+            .map_or_else(doctor, |id| format!("stream blocked {id}"));
         let (summary, detail, remedy, command) = match self {
             Self::PartitionMap => (
                 "there is no valid partition map".to_owned(),
@@ -119,7 +121,10 @@ impl Topic {
             ),
             Self::Roles => (
                 symptoms.counted("required role is vacant", "required roles are vacant"),
-                format!("{} (for {age})", name.split(',').map(vacancy).collect::<Vec<_>>().join("; ")),
+                format!(
+                    "{} (for {age})",
+                    name.split(',').map(vacancy).collect::<Vec<_>>().join("; ")
+                ),
                 "Check the service's log for election errors, or restart an instance to start a new election",
                 doctor(),
             ),
@@ -133,8 +138,10 @@ impl Topic {
                 let id = symptoms.message_id.unwrap_or_default();
                 let claims = symptoms.attempts.unwrap_or_default();
                 (
-                    symptoms
-                        .counted("projection item has no event body", "projection items have no event body"),
+                    symptoms.counted(
+                        "projection item has no event body",
+                        "projection items have no event body",
+                    ),
                     format!("{id} in {name} was claimed {claims} times and can never run"),
                     "A deleted body can't be restored, so give up on the item with `promote --give-up`",
                     format!("promote {id} --table perspective --give-up"),
@@ -156,14 +163,24 @@ impl Topic {
                 doctor(),
             ),
         };
-        Some(Problem { count: symptoms.count, summary, detail, remedy: remedy.to_owned(), command })
+        Some(Problem {
+            count: symptoms.count,
+            summary,
+            detail,
+            remedy: remedy.to_owned(),
+            command,
+        })
     }
 }
 
 impl Symptoms {
     fn counted(&self, one: &str, many: &str) -> String {
         let at_least = if self.partial { "at least " } else { "" };
-        format!("{at_least}{} {}", self.count, if self.count == 1 { one } else { many })
+        format!(
+            "{at_least}{} {}",
+            self.count,
+            if self.count == 1 { one } else { many }
+        )
     }
 }
 
@@ -195,7 +212,10 @@ impl Circumstances {
 
     /// Reports that instances are alive but none may claim work (facts §1.7).
     pub fn all_instances_idle(&self) -> Option<Problem> {
-        let idle: Vec<String> = self.living().filter_map(|one| self.describe_idle(one.instance_id)).collect();
+        let idle: Vec<String> = self
+            .living()
+            .filter_map(|one| self.describe_idle(one.instance_id))
+            .collect();
         (!idle.is_empty() && self.claiming() == 0).then(|| Problem {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
             summary: "no live instance is allowed to claim work".to_owned(),
@@ -208,9 +228,16 @@ impl Circumstances {
     /// Names the phase and stage of an instance that may not claim work.
     pub(super) fn describe_idle(&self, id: Uuid) -> Option<String> {
         let IdleInstance { phase, stage, .. } = self.idle(id)?;
-        let state = [phase.as_ref().map(|phase| format!("phase {phase}")), stage.map(describe_stage)];
+        let state = [
+            phase.as_ref().map(|phase| format!("phase {phase}")),
+            stage.map(describe_stage),
+        ];
         let state: Vec<String> = state.into_iter().flatten().collect();
-        Some(format!("instance {id} at {} is in {}", self.instance(id)?.host_name, state.join(", ")))
+        Some(format!(
+            "instance {id} at {} is in {}",
+            self.instance(id)?.host_name,
+            state.join(", ")
+        ))
     }
 }
 

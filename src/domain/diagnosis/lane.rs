@@ -125,14 +125,20 @@ pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
             row.is_unstored && row.processed_at.is_none() && (later || is_leased_indefinitely)
         }
         WorkTable::Perspective => {
-            later || row.instance_id.is_some() && row.lease_expiry.is_some_and(|expiry| expiry > now)
+            later
+                || row.instance_id.is_some() && row.lease_expiry.is_some_and(|expiry| expiry > now)
         }
     }
 }
 
 /// Explains a lane. Suggested commands name `service` if the read covers several.
 pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>) -> Diagnosed {
-    let LaneFacts { lane, mut rows, mut counts, asked } = facts;
+    let LaneFacts {
+        lane,
+        mut rows,
+        mut counts,
+        asked,
+    } = facts;
     rows.sort_by_key(|facts| order(&facts.row));
     rows.dedup_by_key(|facts| facts.row.message_id);
     let mut explained: Vec<(RowFacts, Cause)> = rows
@@ -152,13 +158,17 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         let ahead = i64::try_from(head).unwrap_or(i64::MAX);
         counts.followers = counts.waiting.map(|waiting| (waiting - ahead - 1).max(0));
         counts.freed = counts.followers.filter(|_| counts.blockers == 0);
-        counts.oldest_follower_at = explained.get(head + 1).map(|(facts, _)| facts.row.created_at);
+        counts.oldest_follower_at = explained
+            .get(head + 1)
+            .map(|(facts, _)| facts.row.created_at);
         counts.ahead = Some(ahead);
         counts.blockers += 1;
     }
     counts.blockers = counts.blockers.max(i64::from(head.is_some()));
     let asked = asked.and_then(|id| {
-        let place = explained.iter().position(|(facts, _)| facts.row.message_id == id)?;
+        let place = explained
+            .iter()
+            .position(|(facts, _)| facts.row.message_id == id)?;
         Some((place, explained[place].clone()))
     });
     let further = head.map_or_else(Vec::new, |head| {
@@ -166,7 +176,9 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         behind.into_iter().filter(blocks_followers).collect()
     });
     let notes = sentence::notes(&explained, head, &further, &counts, around);
-    let subject = head.or_else(|| subject_without_head(&explained)).map(|index| explained.swap_remove(index));
+    let subject = head
+        .or_else(|| subject_without_head(&explained))
+        .map(|index| explained.swap_remove(index));
     let standing = match &subject {
         Some(_) if head.is_some() => Standing::Blocked,
         Some((_, cause)) if cause.stalls() => Standing::Stalled,
@@ -187,7 +199,10 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         notes,
         remedies: Vec::new(),
     };
-    diagnosed.why = diagnosed.subject.as_ref().map(|(facts, cause)| sentence::why(facts, cause, around));
+    diagnosed.why = diagnosed
+        .subject
+        .as_ref()
+        .map(|(facts, cause)| sentence::why(facts, cause, around));
     diagnosed.asked = asked.and_then(|(place, (facts, cause))| {
         let (subject, _) = diagnosed.subject.as_ref()?;
         // Rows that were stored at the same moment do not wait for each other.
@@ -196,8 +211,11 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
             WorkTable::Inbox => facts.row.is_unstored,
             WorkTable::Perspective => true,
         };
-        let first = head.filter(|head| place > *head && later).map(|_| subject.row.message_id);
-        (subject.row.message_id != facts.row.message_id).then(|| sentence::asked(&facts, &cause, first, now))
+        let first = head
+            .filter(|head| place > *head && later)
+            .map(|_| subject.row.message_id);
+        (subject.row.message_id != facts.row.message_id)
+            .then(|| sentence::asked(&facts, &cause, first, now))
     });
     diagnosed.verdict = sentence::verdict(&diagnosed, around);
     diagnosed.remedies = remedies(&diagnosed, around, service);
@@ -216,7 +234,11 @@ fn subject_without_head(explained: &[(RowFacts, Cause)]) -> Option<usize> {
     explained
         .iter()
         .position(|(_, cause)| cause.stalls())
-        .or_else(|| explained.iter().position(|(_, cause)| cause.needs_attention()))
+        .or_else(|| {
+            explained
+                .iter()
+                .position(|(_, cause)| cause.needs_attention())
+        })
         .or_else(|| (!explained.is_empty()).then_some(0))
 }
 

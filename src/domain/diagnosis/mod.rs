@@ -15,8 +15,8 @@ mod tests;
 
 pub use cause::{Cause, cause};
 pub use circumstances::{
-    Circumstances, Cursor, EventState, HeldBack, IdleInstance, InstanceFacts, Occurrence, Owner, ParkedBy,
-    PartitionOwner, Partitions, Promotion, RowFacts,
+    Circumstances, Cursor, EventState, HeldBack, IdleInstance, InstanceFacts, Occurrence, Owner,
+    ParkedBy, PartitionOwner, Partitions, Promotion, RowFacts,
 };
 pub use health::{Problem, Symptoms, Topic};
 pub use lane::{Counts, Diagnosed, Lane, LaneFacts, Standing, blocks, diagnose};

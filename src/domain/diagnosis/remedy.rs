@@ -41,16 +41,34 @@ impl Remedy {
 }
 
 /// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if nothing is wrong.
-pub(super) fn remedies(lane: &Diagnosed, around: &Circumstances, service: Option<&str>) -> Vec<Remedy> {
-    let Some((facts, cause)) = &lane.subject else { return Vec::new() };
+pub(super) fn remedies(
+    lane: &Diagnosed,
+    around: &Circumstances,
+    service: Option<&str>,
+) -> Vec<Remedy> {
+    let Some((facts, cause)) = &lane.subject else {
+        return Vec::new();
+    };
     if !lane.blocks && !cause.needs_attention() {
         return Vec::new();
     }
-    let inputs = RemedyInputs { lane, facts, cause, around, service };
+    let inputs = RemedyInputs {
+        lane,
+        facts,
+        cause,
+        around,
+        service,
+    };
     if facts.row.processed_at.is_some() || inputs.only_service_at_fault() {
         return vec![inputs.wait()];
     }
-    vec![inputs.wait(), inputs.retry(), inputs.release(), inputs.park(), inputs.promote()]
+    vec![
+        inputs.wait(),
+        inputs.retry(),
+        inputs.release(),
+        inputs.park(),
+        inputs.promote(),
+    ]
 }
 
 /// Sorts the best remedy first, and those without effect last.
@@ -59,7 +77,11 @@ pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Ver
     let rank = |remedy: &Remedy| {
         let helps = remedy.command.is_some() || remedy.name == "wait";
         // Parking blocks a stream rather than freeing it.
-        (Reverse(helps && remedy.name == best), Reverse(remedy.does_something()), remedy.name == "park")
+        (
+            Reverse(helps && remedy.name == best),
+            Reverse(remedy.does_something()),
+            remedy.name == "park",
+        )
     };
     remedies.sort_by_key(rank);
 }
@@ -71,7 +93,9 @@ fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
         Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. })
         | Cause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
         Cause::NeverClaimable(
-            NeverClaimable::EventMissing | NeverClaimable::EventBodyMissing | NeverClaimable::NoStream,
+            NeverClaimable::EventMissing
+            | NeverClaimable::EventBodyMissing
+            | NeverClaimable::NoStream,
         ) => "promote",
         Cause::Parked | Cause::AtMostOnce(_) | Cause::RetryScheduled(_) | Cause::Unknown => {
             match (verdict, cause.stalls()) {
@@ -126,12 +150,20 @@ impl RemedyInputs<'_> {
 
     /// Blocking rows that stay when the head is gone.
     fn remaining(&self) -> i64 {
-        if self.lane.blocks { (self.lane.counts.blockers - 1).max(0) } else { 0 }
+        if self.lane.blocks {
+            (self.lane.counts.blockers - 1).max(0)
+        } else {
+            0
+        }
     }
 
     /// Followers that become claimable once the head stops blocking.
     fn freed(&self) -> Option<i64> {
-        if self.lane.blocks { self.lane.counts.freed } else { Some(0) }
+        if self.lane.blocks {
+            self.lane.counts.freed
+        } else {
+            Some(0)
+        }
     }
 
     /// Describes the effect on followers: `3 messages behind it can run; the others still wait for 2 more`.
@@ -156,9 +188,10 @@ impl RemedyInputs<'_> {
     /// Whether changing the row's lease or schedule cannot help, because something else holds it up.
     fn held_up_by_something_else(&self) -> bool {
         match self.cause {
-            Cause::NeverClaimable(never) => {
-                !matches!(never, NeverClaimable::StateMissing | NeverClaimable::LeaseWithoutEnd { .. })
-            }
+            Cause::NeverClaimable(never) => !matches!(
+                never,
+                NeverClaimable::StateMissing | NeverClaimable::LeaseWithoutEnd { .. }
+            ),
             Cause::InstanceStopped { .. }
             | Cause::AwaitsSequence { .. }
             | Cause::AwaitsStreamHead
@@ -194,14 +227,19 @@ impl RemedyInputs<'_> {
         matches!(
             self.cause,
             Cause::Unclaimed(_)
-                | Cause::DeadLease(DeadLease::NotReclaimed { .. } | DeadLease::InstanceAlive { .. })
+                | Cause::DeadLease(
+                    DeadLease::NotReclaimed { .. } | DeadLease::InstanceAlive { .. }
+                )
         )
     }
 
     /// Whether a live instance holds the row. Every verb then needs `--steal`, whatever the cause.
     fn worked_on(&self) -> bool {
         let row = &self.facts.row;
-        row.leased(self.around.now()) && row.instance_id.is_some_and(|holder| self.around.live(holder))
+        row.leased(self.around.now())
+            && row
+                .instance_id
+                .is_some_and(|holder| self.around.live(holder))
     }
 
     fn command(&self, verb: &str, more: &[&str]) -> String {
@@ -221,8 +259,18 @@ impl RemedyInputs<'_> {
     }
 
     fn nothing(&self, name: &'static str, effect: impl Into<String>) -> Remedy {
-        let still = if self.lane.blocks { self.lane.counts.blockers } else { 0 };
-        Remedy { name, effect: effect.into(), claimable: Some(0), still_blocked_by: still, command: None }
+        let still = if self.lane.blocks {
+            self.lane.counts.blockers
+        } else {
+            0
+        };
+        Remedy {
+            name,
+            effect: effect.into(),
+            claimable: Some(0),
+            still_blocked_by: still,
+            command: None,
+        }
     }
 
     fn wait(&self) -> Remedy {
@@ -327,7 +375,10 @@ impl RemedyInputs<'_> {
 
     fn retry(&self) -> Remedy {
         if self.held_up_by_something_else() {
-            return self.nothing("retry", "no effect: it isn't blocked by its schedule or its lease");
+            return self.nothing(
+                "retry",
+                "no effect: it isn't blocked by its schedule or its lease",
+            );
         }
         if self.claimable_already() && !self.out_of_attempts() {
             return self.nothing("retry", "no effect: it is already ready to run");
@@ -374,13 +425,21 @@ impl RemedyInputs<'_> {
         if self.worked_on() && row.lease_expiry.is_some() {
             return self.nothing("release", "refused: it is leased to a live instance");
         }
-        if row.scheduled_for.is_some_and(|time| time > self.around.now()) || self.held_up_by_something_else()
+        if row
+            .scheduled_for
+            .is_some_and(|time| time > self.around.now())
+            || self.held_up_by_something_else()
         {
-            return self.nothing("release", "its lease would be cleared, but that isn't what blocks it");
+            return self.nothing(
+                "release",
+                "its lease would be cleared, but that isn't what blocks it",
+            );
         }
         if self.claimable_already() {
-            return self
-                .nothing("release", "no effect: its lease has expired, so it is already ready to run");
+            return self.nothing(
+                "release",
+                "no effect: its lease has expired, so it is already ready to run",
+            );
         }
         let then = match self.out_of_attempts() {
             true => self.last_claim(),
@@ -389,7 +448,9 @@ impl RemedyInputs<'_> {
         Remedy {
             name: "release",
             effect: format!("its lease is cleared and {then}"),
-            claimable: self.freed().map(|freed| freed + i64::from(!self.out_of_attempts())),
+            claimable: self
+                .freed()
+                .map(|freed| freed + i64::from(!self.out_of_attempts())),
             still_blocked_by: self.remaining(),
             command: Some(self.command("release-lease", &[])),
         }
@@ -418,11 +479,17 @@ impl RemedyInputs<'_> {
             }
         };
         let command = (!parked).then(|| self.command("park", &[]));
-        Remedy { command, ..self.nothing("park", effect) }
+        Remedy {
+            command,
+            ..self.nothing("park", effect)
+        }
     }
 
     fn promote(&self) -> Remedy {
-        if matches!(self.cause, Cause::NeverClaimable(NeverClaimable::StateMissing)) {
+        if matches!(
+            self.cause,
+            Cause::NeverClaimable(NeverClaimable::StateMissing)
+        ) {
             return self.nothing(
                 "promote",
                 "refused: the service's dead-letter function would destroy it; retry it first",
@@ -430,17 +497,26 @@ impl RemedyInputs<'_> {
         }
         let mut more = match self.around.promotion {
             Promotion::Impossible => {
-                return self.nothing("promote", "not available: the service doesn't store dead letters");
+                return self.nothing(
+                    "promote",
+                    "not available: the service doesn't store dead letters",
+                );
             }
             Promotion::NeedsGeneration => vec!["--generation '..'"],
             Promotion::Ready => Vec::new(),
         };
-        let can_never_run = matches!(self.cause, Cause::NeverClaimable(NeverClaimable::EventBodyMissing));
+        let can_never_run = matches!(
+            self.cause,
+            Cause::NeverClaimable(NeverClaimable::EventBodyMissing)
+        );
         more.extend(can_never_run.then_some("--give-up"));
         let fate = if can_never_run { "given up" } else { "held" };
         Remedy {
             name: "promote",
-            effect: format!("it is dead-lettered and marked as {fate}; {}", self.followers()),
+            effect: format!(
+                "it is dead-lettered and marked as {fate}; {}",
+                self.followers()
+            ),
             claimable: self.freed(),
             still_blocked_by: self.remaining(),
             command: Some(self.command("promote", &more)),
@@ -450,5 +526,9 @@ impl RemedyInputs<'_> {
 
 /// `1 more is`, `3 more are`.
 fn are(count: i64) -> String {
-    if count == 1 { "1 more is".to_owned() } else { format!("{count} more are") }
+    if count == 1 {
+        "1 more is".to_owned()
+    } else {
+        format!("{count} more are")
+    }
 }

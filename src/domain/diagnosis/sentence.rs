@@ -21,7 +21,11 @@ fn lane_name(lane: &Lane) -> String {
 
 /// `1 message`, `12 messages`.
 pub(super) fn messages(count: i64) -> String {
-    if count == 1 { "1 message".to_owned() } else { format!("{count} messages") }
+    if count == 1 {
+        "1 message".to_owned()
+    } else {
+        format!("{count} messages")
+    }
 }
 
 /// Describes the expiry of a lease or lock: `runs out in 4m`, `never runs out`.
@@ -35,8 +39,15 @@ pub(super) fn runs_out(expires: Instant, now: Instant) -> String {
 /// The id and the short type name: `0198.. (OrderPlaced)`.
 fn named(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
-    let name = facts.row.message_type.as_deref().map(|name| name.split(',').next().unwrap_or(name).trim());
-    match name.and_then(|name| name.rsplit(['.', '+']).next()).filter(|name| !name.is_empty()) {
+    let name = facts
+        .row
+        .message_type
+        .as_deref()
+        .map(|name| name.split(',').next().unwrap_or(name).trim());
+    match name
+        .and_then(|name| name.rsplit(['.', '+']).next())
+        .filter(|name| !name.is_empty())
+    {
         Some(name) => format!("{id} ({name})"),
         None => id.to_string(),
     }
@@ -48,7 +59,9 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
     let Some((facts, cause)) = &lane.subject else {
         return match lane.standing {
             Standing::Unknown => {
-                format!("{name}: status unknown; the search timed out, but no message is scheduled for later")
+                format!(
+                    "{name}: status unknown; the search timed out, but no message is scheduled for later"
+                )
             }
             _ => format!("{name} is not stuck: no messages are waiting"),
         };
@@ -60,25 +73,47 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
     };
     match lane.standing {
         Standing::Blocked if cause.stalls() => {
-            format!("{name} is stuck (needs attention): {id} {short}; {}", behind(lane, now))
+            format!(
+                "{name} is stuck (needs attention): {id} {short}; {}",
+                behind(lane, now)
+            )
         }
         Standing::Blocked if around.standstill().is_none() => {
-            format!("{name} is waiting (no action needed): {id} {short}; {}", behind(lane, now))
+            format!(
+                "{name} is waiting (no action needed): {id} {short}; {}",
+                behind(lane, now)
+            )
         }
         Standing::Blocked if around.any_instance_alive() => {
             let standstill = around.standstill().unwrap_or_default();
-            format!("{name} is waiting, and {standstill}: {id} {short}; {}", behind(lane, now))
+            format!(
+                "{name} is waiting, and {standstill}: {id} {short}; {}",
+                behind(lane, now)
+            )
         }
         Standing::Blocked => {
-            format!("{name} is waiting, and no instance is running: {id} {short}; {}", behind(lane, now))
+            format!(
+                "{name} is waiting, and no instance is running: {id} {short}; {}",
+                behind(lane, now)
+            )
         }
-        _ if facts.row.table == WorkTable::Inbox && cause.passed_over() && !stops_everything(cause) => {
-            let needs = if cause.stalls() { "; that message needs attention" } else { "" };
+        _ if facts.row.table == WorkTable::Inbox
+            && cause.passed_over()
+            && !stops_everything(cause) =>
+        {
+            let needs = if cause.stalls() {
+                "; that message needs attention"
+            } else {
+                ""
+            };
             format!("{name} is not stuck: other messages bypass {id}, which {short}{needs}")
         }
         Standing::Stalled => format!("{name} is stuck (needs attention): {id} {short}"),
         _ if matches!(cause, Cause::Unclaimed(_)) => {
-            format!("{name} is delayed: {id} {short}; it was stored {}", facts.row.created_at.ago(now))
+            format!(
+                "{name} is delayed: {id} {short}; it was stored {}",
+                facts.row.created_at.ago(now)
+            )
         }
         Standing::Moving if cause == &Cause::NotBlocked && !has_no_attempts_left(facts) => {
             format!("{name} is not stuck: {first} is next to run")
@@ -88,7 +123,10 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
 }
 
 fn stops_everything(cause: &Cause) -> bool {
-    matches!(cause, Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::NoValidMap))
+    matches!(
+        cause,
+        Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::NoValidMap)
+    )
 }
 
 /// `3 messages wait behind it, the oldest for 3h`.
@@ -97,7 +135,9 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
         .counts
         .oldest_follower_at
         .and_then(|at| now.since(at))
-        .map_or_else(String::new, |waited| format!(", the oldest for {}", coarse(waited)));
+        .map_or_else(String::new, |waited| {
+            format!(", the oldest for {}", coarse(waited))
+        });
     match lane.followers() {
         (0, true) => "nothing is waiting behind it yet".to_owned(),
         (0, false) => "the messages behind it were not counted".to_owned(),
@@ -112,10 +152,14 @@ pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: I
     let (id, own) = (named(facts), phrase(facts, cause, now));
     match first {
         Some(first)
-            if matches!(cause, Cause::NotBlocked | Cause::Unclaimed(_) | Cause::AwaitsStreamHead)
-                && !has_no_attempts_left(facts) =>
+            if matches!(
+                cause,
+                Cause::NotBlocked | Cause::Unclaimed(_) | Cause::AwaitsStreamHead
+            ) && !has_no_attempts_left(facts) =>
         {
-            format!("{id} is waiting behind {first} and can run once that message no longer blocks it")
+            format!(
+                "{id} is waiting behind {first} and can run once that message no longer blocks it"
+            )
         }
         Some(first) => format!("{id} {own}; it is also blocked by {first}"),
         None => format!("{id} {own}"),
@@ -190,8 +234,12 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
 fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
     match unclaimed {
         Unclaimed::NoInstance => "is waiting because no instance is running".to_owned(),
-        Unclaimed::AllIdle => "is waiting because no live instance is allowed to claim work".to_owned(),
-        Unclaimed::OwnerIdle { .. } => "is waiting because its owner isn't allowed to claim work".to_owned(),
+        Unclaimed::AllIdle => {
+            "is waiting because no live instance is allowed to claim work".to_owned()
+        }
+        Unclaimed::OwnerIdle { .. } => {
+            "is waiting because its owner isn't allowed to claim work".to_owned()
+        }
         Unclaimed::NoValidMap => "is waiting because there is no valid partition map".to_owned(),
         Unclaimed::Owned { live: true, .. } => {
             "is ready, but the instance that owns its stream hasn't claimed it yet".to_owned()
@@ -203,7 +251,10 @@ fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
             "is waiting because no live instance owns its partition".to_owned()
         }
         Unclaimed::HandoverOverdue { deadline, .. } => {
-            format!("is waiting for a partition handover that was due {}", deadline.relative_to(now))
+            format!(
+                "is waiting for a partition handover that was due {}",
+                deadline.relative_to(now)
+            )
         }
         Unclaimed::NotTaken(claimers) if claimers.is_empty() => {
             "is ready, but no instance is assigned to it".to_owned()
@@ -222,18 +273,33 @@ fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
         NeverClaimable::NoStream => {
             "has no stream and can't run while another instance owns any stream".to_owned()
         }
-        NeverClaimable::StateMissing => "has no row in wh_inbox_state, so no instance can see it".to_owned(),
+        NeverClaimable::StateMissing => {
+            "has no row in wh_inbox_state, so no instance can see it".to_owned()
+        }
         NeverClaimable::NoPartition => {
             "has no partition, so only the stream's owner could claim it".to_owned()
         }
-        NeverClaimable::EventMissing => "refers to an event that is not in the event store".to_owned(),
-        NeverClaimable::EventBodyMissing => "can never run because its event has no body".to_owned(),
-        NeverClaimable::RewindOverdue => "is waiting for an overdue rewind of the projection".to_owned(),
-        NeverClaimable::EventUnstamped => "refers to an event that has no commit sequence yet".to_owned(),
-        NeverClaimable::CursorLocked { until } => {
-            format!("is waiting for the projection's cursor lock, which {}", runs_out(*until, now))
+        NeverClaimable::EventMissing => {
+            "refers to an event that is not in the event store".to_owned()
         }
-        NeverClaimable::CursorRewinding => "is waiting for the projection's cursor to rewind".to_owned(),
+        NeverClaimable::EventBodyMissing => {
+            "can never run because its event has no body".to_owned()
+        }
+        NeverClaimable::RewindOverdue => {
+            "is waiting for an overdue rewind of the projection".to_owned()
+        }
+        NeverClaimable::EventUnstamped => {
+            "refers to an event that has no commit sequence yet".to_owned()
+        }
+        NeverClaimable::CursorLocked { until } => {
+            format!(
+                "is waiting for the projection's cursor lock, which {}",
+                runs_out(*until, now)
+            )
+        }
+        NeverClaimable::CursorRewinding => {
+            "is waiting for the projection's cursor to rewind".to_owned()
+        }
         NeverClaimable::LeaseWithoutEnd { .. } => "has a lease that never expires".to_owned(),
     }
 }
@@ -293,16 +359,27 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
 /// Who parked the row, when and why, if we did.
 fn parker(facts: &RowFacts, now: Instant) -> Option<String> {
     let by = facts.parked_by.as_ref()?;
-    Some(format!("{} parked it {}: {}", by.actor, by.at.ago(now), by.reason))
+    Some(format!(
+        "{} parked it {}: {}",
+        by.actor,
+        by.at.ago(now),
+        by.reason
+    ))
 }
 
 fn host(around: &Circumstances, instance: Uuid) -> String {
-    around.instance(instance).map_or_else(String::new, |instance| format!(" at {}", instance.host_name))
+    around
+        .instance(instance)
+        .map_or_else(String::new, |instance| {
+            format!(" at {}", instance.host_name)
+        })
 }
 
 /// `instance 0198.. at orders-7d9c has been silent for 40s`.
 fn silent(instance: Uuid, around: &Circumstances) -> String {
-    let silent = around.instance(instance).and_then(|one| around.now().since(one.last_heartbeat_at));
+    let silent = around
+        .instance(instance)
+        .and_then(|one| around.now().since(one.last_heartbeat_at));
     let silent = silent.map_or_else(
         || "is no longer registered".to_owned(),
         |silent| format!("has sent no heartbeat for {}", coarse(silent)),
@@ -323,7 +400,9 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
     let mut text = format!(
         "the service parked it after a failure because it is an at-most-once message from schedule {schedule}"
     );
-    let Some(occurrence) = &facts.occurrence else { return text };
+    let Some(occurrence) = &facts.occurrence else {
+        return text;
+    };
     if let Some(key) = &occurrence.schedule_key {
         text.push_str(&format!(" ('{key}')"));
     }
@@ -331,12 +410,22 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
         text.push_str(&format!(", fired {}", fired.ago(now)));
     }
     if let Some(next) = occurrence.next_fire_at {
-        let fires = if next > now { "next due" } else { "was due to fire again" };
+        let fires = if next > now {
+            "next due"
+        } else {
+            "was due to fire again"
+        };
         text.push_str(&format!(", {fires} {}", next.relative_to(now)));
     }
     if let Some(later) = occurrence.later_occurrences.filter(|later| *later > 0) {
-        let (noun, verb) = if later == 1 { ("message", "is waiting") } else { ("messages", "are waiting") };
-        text.push_str(&format!("; {later} later {noun} from this schedule {verb} behind it"));
+        let (noun, verb) = if later == 1 {
+            ("message", "is waiting")
+        } else {
+            ("messages", "are waiting")
+        };
+        text.push_str(&format!(
+            "; {later} later {noun} from this schedule {verb} behind it"
+        ));
     }
     text
 }
@@ -344,7 +433,10 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
 fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> String {
     let now = around.now();
     match dead {
-        DeadLease::InstanceGone { instance_id, expires } => {
+        DeadLease::InstanceGone {
+            instance_id,
+            expires,
+        } => {
             let until = match around.freed_by(*instance_id) {
                 Some(freed_by) if freed_by < *expires => {
                     format!("which happens {} at the latest", freed_by.relative_to(now))
@@ -360,7 +452,10 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
             let nobody = match around.claimers(facts).as_slice() {
                 [] => "no other instance can take over the message".to_owned(),
                 claimers => {
-                    format!("{} can take over the message, but that hasn't happened yet", list(claimers))
+                    format!(
+                        "{} can take over the message, but that hasn't happened yet",
+                        list(claimers)
+                    )
                 }
             };
             format!("{}; {nobody}", silent(*instance_id, around))
@@ -376,18 +471,29 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
     let partition = || facts.row.partition_number.unwrap_or_default();
     match unclaimed {
         Unclaimed::NoInstance => "only the service can run it, so start an instance".to_owned(),
-        Unclaimed::AllIdle => around.all_instances_idle().map(|problem| problem.detail).unwrap_or_default(),
-        Unclaimed::OwnerIdle { instance_id } => around.describe_idle(*instance_id).unwrap_or_default(),
+        Unclaimed::AllIdle => around
+            .all_instances_idle()
+            .map(|problem| problem.detail)
+            .unwrap_or_default(),
+        Unclaimed::OwnerIdle { instance_id } => {
+            around.describe_idle(*instance_id).unwrap_or_default()
+        }
         Unclaimed::NoValidMap => {
             "partition_ownership_mode is 'map', and the map is missing or has expired".to_owned()
         }
-        Unclaimed::Owned { instance_id, live: true } => {
+        Unclaimed::Owned {
+            instance_id,
+            live: true,
+        } => {
             format!(
                 "instance {instance_id}{} owns the stream and is live, so it is either busy or hung; check its log",
                 host(around, *instance_id)
             )
         }
-        Unclaimed::Owned { instance_id, live: false } => match around.removal(*instance_id) {
+        Unclaimed::Owned {
+            instance_id,
+            live: false,
+        } => match around.removal(*instance_id) {
             Some(removal) => format!(
                 "{} and still owns the stream; another instance should have removed it {}",
                 silent(*instance_id, around),
@@ -398,19 +504,26 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
                 silent(*instance_id, around)
             ),
         },
-        Unclaimed::NoPartitionOwner { instance_id: Some(owner), .. } => {
+        Unclaimed::NoPartitionOwner {
+            instance_id: Some(owner),
+            ..
+        } => {
             format!(
                 "partition {} belongs to an instance that stopped: {}",
                 partition(),
                 silent(*owner, around)
             )
         }
-        Unclaimed::NoPartitionOwner { instance_id: None, .. } => {
+        Unclaimed::NoPartitionOwner {
+            instance_id: None, ..
+        } => {
             format!("partition {} has no owner", partition())
         }
         Unclaimed::HandoverOverdue { instance_id, .. } => {
-            let owner =
-                instance_id.map_or_else(|| "no instance".to_owned(), |owner| format!("instance {owner}"));
+            let owner = instance_id.map_or_else(
+                || "no instance".to_owned(),
+                |owner| format!("instance {owner}"),
+            );
             format!("partition {} still belongs to {owner}", partition())
         }
         Unclaimed::NotTaken(claimers) => format!("{} can claim it", list(claimers)),
@@ -427,9 +540,13 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
             )
         }
         NeverClaimable::StateMissing => "a retry creates the missing row".to_owned(),
-        NeverClaimable::NoPartition => "partition_number is null and the stream has no owner".to_owned(),
+        NeverClaimable::NoPartition => {
+            "partition_number is null and the stream has no owner".to_owned()
+        }
         NeverClaimable::EventMissing | NeverClaimable::EventUnstamped => {
-            let event = row.event_id.map_or_else(|| "unknown".to_owned(), |id| id.to_string());
+            let event = row
+                .event_id
+                .map_or_else(|| "unknown".to_owned(), |id| id.to_string());
             format!(
                 "the message for event {event} keeps being claimed without reporting an error (claims so far: {})",
                 row.attempts
@@ -437,7 +554,10 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
         }
         NeverClaimable::EventBodyMissing => {
             let event = row.event_id.unwrap_or_default();
-            format!("the body of event {event} is missing (claims so far: {})", row.attempts)
+            format!(
+                "the body of event {event} is missing (claims so far: {})",
+                row.attempts
+            )
         }
         NeverClaimable::CursorLocked { .. }
         | NeverClaimable::CursorRewinding
@@ -453,7 +573,10 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 Some(at) => format!("a rewind was requested {}", at.ago(around.now())),
                 None => "a rewind was requested".to_owned(),
             });
-            held.into_iter().chain(rewind).collect::<Vec<_>>().join("; ")
+            held.into_iter()
+                .chain(rewind)
+                .collect::<Vec<_>>()
+                .join("; ")
         }
         NeverClaimable::LeaseWithoutEnd { instance_id } => {
             format!(
@@ -480,16 +603,33 @@ pub(super) fn notes(
     let now = around.now();
     let Some(head) = head else { return notes };
     if let Some(ahead) = counts.ahead.filter(|ahead| *ahead > 0) {
-        let (verb, which) = if ahead == 1 { ("is", "it") } else { ("are", "the first of them") };
+        let (verb, which) = if ahead == 1 {
+            ("is", "it")
+        } else {
+            ("are", "the first of them")
+        };
         let mut note = format!("{} ahead of it {verb} not blocked", messages(ahead));
-        if let Some((facts, cause)) = explained[..head].iter().find(|(_, cause)| cause.needs_attention()) {
-            note.push_str(&format!("; {} {}", facts.row.message_id, phrase(facts, cause, now)));
+        if let Some((facts, cause)) = explained[..head]
+            .iter()
+            .find(|(_, cause)| cause.needs_attention())
+        {
+            note.push_str(&format!(
+                "; {} {}",
+                facts.row.message_id,
+                phrase(facts, cause, now)
+            ));
         } else if let Some((facts, cause)) = explained[..head].first() {
-            note.push_str(&format!("; {which}, {}, {}", facts.row.message_id, phrase(facts, cause, now)));
+            note.push_str(&format!(
+                "; {which}, {}, {}",
+                facts.row.message_id,
+                phrase(facts, cause, now)
+            ));
         }
         notes.push(note);
     }
-    let resumes = explained.get(head).is_some_and(|(_, cause)| !cause.stalls());
+    let resumes = explained
+        .get(head)
+        .is_some_and(|(_, cause)| !cause.stalls());
     if resumes && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls()) {
         notes.push(format!(
             "later in the stream, {} {}; that message needs attention",
@@ -503,7 +643,14 @@ pub(super) fn notes(
     if let Some((facts, Cause::RetryScheduled(_))) = explained.get(head) {
         let row = &facts.row;
         let cap = backoff::DEFAULT_MAX_ATTEMPTS;
-        let dies = backoff::dies_in(row.table, row.counter(), row.tries(), cap, row.scheduled_for, now);
+        let dies = backoff::dies_in(
+            row.table,
+            row.counter(),
+            row.tries(),
+            cap,
+            row.scheduled_for,
+            now,
+        );
         if let Some(dies) = dies {
             notes.push(format!(
                 "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} attempts by default). Later messages will then run without it",

@@ -12,7 +12,8 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// Where to look for why messages are not grouped.
-pub(super) const LATE_GROUPING: &str = "check the service's log to see why the coalesce worker is late";
+pub(super) const LATE_GROUPING: &str =
+    "check the service's log to see why the coalesce worker is late";
 
 /// The grace period for grouping a due message, which is the service's longest pause between two tries. The search for
 /// blocked streams uses the same value.
@@ -27,20 +28,33 @@ pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
 impl Circumstances {
     /// Describes the stopped instances whose work will be taken over automatically.
     pub fn stopped(&self) -> Vec<String> {
-        let describe =
-            |one: &InstanceFacts| Some(takeover(one.instance_id, self.freed_by(one.instance_id)?, self));
+        let describe = |one: &InstanceFacts| {
+            Some(takeover(
+                one.instance_id,
+                self.freed_by(one.instance_id)?,
+                self,
+            ))
+        };
         self.instances.iter().filter_map(describe).collect()
     }
 
     /// All notes about the service as a whole.
     pub fn service_notes(&self, service: &str) -> Vec<String> {
-        self.stopped().into_iter().chain(self.hindrances(Some(service))).collect()
+        self.stopped()
+            .into_iter()
+            .chain(self.hindrances(Some(service)))
+            .collect()
     }
 
     /// Problems that need an operator although no stream shows them. Commands name `service` if the read covers
     /// several.
     pub fn hindrances(&self, service: Option<&str>) -> Vec<String> {
-        let each = [self.starved(service), self.unstamped(), self.without_owner(), self.grouped()];
+        let each = [
+            self.starved(service),
+            self.unstamped(),
+            self.without_owner(),
+            self.grouped(),
+        ];
         each.into_iter().flatten().chain(self.overdue()).collect()
     }
 
@@ -51,11 +65,21 @@ impl Circumstances {
             cause,
             Cause::AwaitsSequence { .. }
                 | Cause::Coalescing(_)
-                | Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. } | Unclaimed::NoValidMap)
-                | Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. })
+                | Cause::Unclaimed(
+                    Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. } | Unclaimed::NoValidMap
+                )
+                | Cause::Unclaimed(
+                    Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. }
+                )
         );
         let (id, now) = (facts.row.message_id, self.now());
-        hidden.then(|| format!("{id} {}: {}", phrase(facts, &cause, now), why(facts, &cause, self)))
+        hidden.then(|| {
+            format!(
+                "{id} {}: {}",
+                phrase(facts, &cause, now),
+                why(facts, &cause, self)
+            )
+        })
     }
 
     /// Reports a message that keeps the inbox from being claimed.
@@ -69,11 +93,19 @@ impl Circumstances {
 
     /// Reports messages that wait for their events' commit sequence.
     pub fn unstamped(&self) -> Option<String> {
-        let HeldBack { count, first: Some(first) } = self.unstamped else { return None };
+        let HeldBack {
+            count,
+            first: Some(first),
+        } = self.unstamped
+        else {
+            return None;
+        };
         let messages = match count {
             1 => format!("outbox message {first} is waiting for its event to get"),
             count => {
-                format!("{count} outbox messages (starting with {first}) are waiting for their events to get")
+                format!(
+                    "{count} outbox messages (starting with {first}) are waiting for their events to get"
+                )
             }
         };
         Some(format!(
@@ -83,22 +115,42 @@ impl Circumstances {
 
     /// Reports messages that should have been grouped by now.
     pub fn grouped(&self) -> Option<String> {
-        let HeldBack { count, first: Some(first) } = self.grouped else { return None };
+        let HeldBack {
+            count,
+            first: Some(first),
+        } = self.grouped
+        else {
+            return None;
+        };
         let (messages, they) = match count {
             1 => (format!("outbox message {first}"), "the message is"),
-            count => (format!("{count} outbox messages (starting with {first})"), "the messages are"),
+            count => (
+                format!("{count} outbox messages (starting with {first})"),
+                "the messages are",
+            ),
         };
-        Some(format!("{messages} should have been grouped and sent by now; {they} fine, so {LATE_GROUPING}"))
+        Some(format!(
+            "{messages} should have been grouped and sent by now; {they} fine, so {LATE_GROUPING}"
+        ))
     }
 
     /// Reports partitions whose messages nobody claims.
     pub fn without_owner(&self) -> Option<String> {
         // If no instance is alive, that is the problem to report.
         let left = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
-        let orphans = self.partitions.iter().filter(|owned| owned.instance_id.is_none_or(left));
-        let first = orphans.clone().map(|owned| owned.first).min().filter(|_| self.any_instance_alive())?;
+        let orphans = self
+            .partitions
+            .iter()
+            .filter(|owned| owned.instance_id.is_none_or(left));
+        let first = orphans
+            .clone()
+            .map(|owned| owned.first)
+            .min()
+            .filter(|_| self.any_instance_alive())?;
         let partitions = match orphans.map(|owned| owned.count).sum::<i64>() {
-            1 => format!("partition {first} has no live owner, so its messages aren't being claimed"),
+            1 => {
+                format!("partition {first} has no live owner, so its messages aren't being claimed")
+            }
             count => {
                 format!(
                     "{count} partitions (starting with {first}) have no live owner, so their messages aren't being claimed"

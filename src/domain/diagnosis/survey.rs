@@ -70,8 +70,14 @@ impl Survey {
             (count, false) => format!("{count} streams are stuck and need attention"),
             (count, true) => format!("at least {count} streams are stuck and need attention"),
         };
-        let partial = self.partial.then(|| "not all streams could be checked".to_owned());
-        [Some(stuck), by_themselves, partial].into_iter().flatten().collect::<Vec<_>>().join(", ")
+        let partial = self
+            .partial
+            .then(|| "not all streams could be checked".to_owned());
+        [Some(stuck), by_themselves, partial]
+            .into_iter()
+            .flatten()
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 }
 
@@ -97,14 +103,25 @@ mod tests {
 
     fn said(streams: i64, stuck: i64, partial: bool, any_instance_alive: bool) -> String {
         let survey = of(streams, stuck);
-        Survey { partial, ..survey }
-            .sentence((!any_instance_alive).then_some("no instance is running"), SurveyScope::All)
+        Survey { partial, ..survey }.sentence(
+            (!any_instance_alive).then_some("no instance is running"),
+            SurveyScope::All,
+        )
     }
 
     fn of(all: i64, stuck: i64) -> Survey {
         // Each stream has a lane in two tables.
-        let streams = Streams { all, stuck, more: false };
-        Survey { lanes: all * 2, stalled: stuck * 2, streams, ..Survey::default() }
+        let streams = Streams {
+            all,
+            stuck,
+            more: false,
+        };
+        Survey {
+            lanes: all * 2,
+            stalled: stuck * 2,
+            streams,
+            ..Survey::default()
+        }
     }
 
     #[test]
@@ -113,8 +130,14 @@ mod tests {
             said(9, 1, false, true),
             "1 stream is stuck and needs attention, 8 will resume automatically"
         );
-        assert_eq!(said(2, 2, false, true), "2 streams are stuck and need attention");
-        assert_eq!(said(1, 0, false, true), "no streams are stuck, 1 will resume automatically");
+        assert_eq!(
+            said(2, 2, false, true),
+            "2 streams are stuck and need attention"
+        );
+        assert_eq!(
+            said(1, 0, false, true),
+            "no streams are stuck, 1 will resume automatically"
+        );
         assert_eq!(said(0, 0, false, true), "no streams are stuck or waiting");
     }
 
@@ -122,13 +145,19 @@ mod tests {
     fn under_a_filter_nothing_is_said_of_the_other_streams() {
         let sentence = Survey::default().sentence(None, SurveyScope::Some);
         let moving = of(1, 0).sentence(None, SurveyScope::Some);
-        assert_eq!(moving, "no matching streams are stuck, 1 will resume automatically");
+        assert_eq!(
+            moving,
+            "no matching streams are stuck, 1 will resume automatically"
+        );
         assert_eq!(sentence, "no stuck or waiting streams match");
     }
 
     #[test]
     fn what_is_not_known_is_not_promised() {
-        assert_eq!(said(0, 0, true, true), "no stuck streams were found, not all streams could be checked");
+        assert_eq!(
+            said(0, 0, true, true),
+            "no stuck streams were found, not all streams could be checked"
+        );
         assert_eq!(
             said(3, 3, true, true),
             "at least 3 streams are stuck and need attention, not all streams could be checked"

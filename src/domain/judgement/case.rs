@@ -51,9 +51,14 @@ impl<'a> Case<'a> {
     pub fn of(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
         let chain = error.map(signature::exceptions).unwrap_or_default();
-        let messages: Rc<[String]> = chain.iter().map(|(_, message)| message.to_ascii_lowercase()).collect();
-        let status =
-            chain.iter().zip(&*messages).find_map(|((kind, _), message)| status::status(*kind, message));
+        let messages: Rc<[String]> = chain
+            .iter()
+            .map(|(_, message)| message.to_ascii_lowercase())
+            .collect();
+        let status = chain
+            .iter()
+            .zip(&*messages)
+            .find_map(|((kind, _), message)| status::status(*kind, message));
         let mut exceptions = Vec::new();
         for kind in chain.into_iter().filter_map(|(kind, _)| kind) {
             if !exceptions.contains(&kind) {
@@ -82,14 +87,17 @@ impl<'a> Case<'a> {
     ///
     /// A row keeps only its last error, so all its attempts count.
     pub fn seen(&self) -> Option<i64> {
-        self.signature.map(|_| i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
+        self.signature
+            .map(|_| i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
     }
 
     /// Whether there is anything to judge: a dead letter, a reported failure, or many claims without a report.
     ///
     /// Reason 99 is the column's default and does not count.
     pub(super) fn failed(&self, limits: Limits) -> bool {
-        let reported = self.reason.is_some_and(|reason| reason != FailureReason::UNKNOWN);
+        let reported = self
+            .reason
+            .is_some_and(|reason| reason != FailureReason::UNKNOWN);
         self.dead || self.error.is_some() || reported || self.used_up(limits)
     }
 
@@ -100,7 +108,10 @@ impl<'a> Case<'a> {
 
     /// Finds one of `words` in the exception messages, ignoring case.
     pub(super) fn says(&self, words: &[&'static str]) -> Option<&'static str> {
-        words.iter().copied().find(|words| self.messages.iter().any(|message| message.contains(words)))
+        words
+            .iter()
+            .copied()
+            .find(|words| self.messages.iter().any(|message| message.contains(words)))
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.

@@ -45,7 +45,11 @@ impl FromStr for StatusCondition {
             "5xx" => Ok(Self::Class(5)),
             _ => {
                 let number = text.parse().map_err(|_| wrong())?;
-                if (400..600).contains(&number) { Ok(Self::One(number)) } else { Err(wrong()) }
+                if (400..600).contains(&number) {
+                    Ok(Self::One(number))
+                } else {
+                    Err(wrong())
+                }
             }
         }
     }
@@ -90,10 +94,16 @@ impl FromStr for Pattern {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.len() > MAX_PATTERN_BYTES {
-            return Err(format!("a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes"));
+            return Err(format!(
+                "a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes"
+            ));
         }
-        let compiled = regex_lite::RegexBuilder::new(text).size_limit(MAX_COMPILED_BYTES).build();
-        compiled.map(Self).map_err(|error| format!("invalid regular expression: {error}"))
+        let compiled = regex_lite::RegexBuilder::new(text)
+            .size_limit(MAX_COMPILED_BYTES)
+            .build();
+        compiled
+            .map(Self)
+            .map_err(|error| format!("invalid regular expression: {error}"))
     }
 }
 
@@ -123,36 +133,55 @@ impl Rule {
                 Verdict::Retry => limit_retry(case, limits, why),
                 verdict => (verdict, why),
             };
-            Judgement { verdict, rule: self.name.clone(), why, attempts_used_up: case.used_up(limits) }
+            Judgement {
+                verdict,
+                rule: self.name.clone(),
+                why,
+                attempts_used_up: case.used_up(limits),
+            }
         });
         let about = different.map_or_else(String::new, |what| format!("different {what}"));
-        TriedRule { rule: self.name.clone(), configured: true, judgement, about }
+        TriedRule {
+            rule: self.name.clone(),
+            configured: true,
+            judgement,
+            about,
+        }
     }
 
     pub(super) fn is_contained_in(&self, error: &str) -> bool {
-        self.error_contains.iter().any(|part| error.contains(part.as_str()))
+        self.error_contains
+            .iter()
+            .any(|part| error.contains(part.as_str()))
     }
 
     pub(super) fn is_matched_by(&self, error: &str) -> bool {
-        self.error_matches.iter().any(|pattern| pattern.0.is_match(error))
+        self.error_matches
+            .iter()
+            .any(|pattern| pattern.0.is_match(error))
     }
 
     /// The key of the first condition that does not match.
     fn different(&self, case: &Case<'_>) -> Option<&'static str> {
         let conditions: [(&'static str, bool, bool); 7] = [
             ("message_type", self.message_types.is_empty(), {
-                case.message_type.is_some_and(|name| self.message_types.iter().any(|glob| glob.matches(name)))
+                case.message_type
+                    .is_some_and(|name| self.message_types.iter().any(|glob| glob.matches(name)))
             }),
             (
                 "reason",
                 self.reasons.is_empty(),
-                case.reason.is_some_and(|reason| self.reasons.contains(&reason)),
+                case.reason
+                    .is_some_and(|reason| self.reasons.contains(&reason)),
             ),
             ("status", self.statuses.is_empty(), {
-                case.status.is_some_and(|status| self.statuses.iter().any(|one| one.admits(status)))
+                case.status
+                    .is_some_and(|status| self.statuses.iter().any(|one| one.admits(status)))
             }),
             ("exception", self.exceptions.is_empty(), {
-                case.exceptions.iter().any(|kind| self.exceptions.iter().any(|name| name.admits(kind)))
+                case.exceptions
+                    .iter()
+                    .any(|kind| self.exceptions.iter().any(|name| name.admits(kind)))
             }),
             ("error_contains", self.error_contains.is_empty(), {
                 case.error.is_some_and(|error| self.is_contained_in(error))
@@ -161,9 +190,13 @@ impl Rule {
                 case.error.is_some_and(|error| self.is_matched_by(error))
             }),
             ("signature", self.signatures.is_empty(), {
-                case.signature.is_some_and(|signature| self.signatures.contains(&signature))
+                case.signature
+                    .is_some_and(|signature| self.signatures.contains(&signature))
             }),
         ];
-        conditions.into_iter().find(|(_, absent, holds)| !absent && !holds).map(|(key, ..)| key)
+        conditions
+            .into_iter()
+            .find(|(_, absent, holds)| !absent && !holds)
+            .map(|(key, ..)| key)
     }
 }

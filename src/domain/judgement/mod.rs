@@ -23,7 +23,9 @@ pub use self::rules::RULES;
 use super::tools::glob::Glob;
 
 /// What to do about an error.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, strum::IntoStaticStr)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, strum::IntoStaticStr,
+)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Verdict {
     /// Retry the step, within its attempt limit and deadline
@@ -64,7 +66,11 @@ impl FromStr for Verdict {
     type Err = UnknownVerdict;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        Self::value_variants().iter().copied().find(|verdict| verdict.name() == text).ok_or(UnknownVerdict)
+        Self::value_variants()
+            .iter()
+            .copied()
+            .find(|verdict| verdict.name() == text)
+            .ok_or(UnknownVerdict)
     }
 }
 
@@ -82,7 +88,11 @@ pub struct Limits {
 impl Default for Limits {
     /// Starting values. A service should derive its own from its deadlines and error budget.
     fn default() -> Self {
-        Self { attempts: 8, same_error: 5, after_retries: Verdict::Quarantine }
+        Self {
+            attempts: 8,
+            same_error: 5,
+            after_retries: Verdict::Quarantine,
+        }
     }
 }
 
@@ -130,13 +140,20 @@ pub struct Judge {
 impl Judge {
     pub fn limits_for(&self, message_type: Option<&str>) -> Limits {
         let matching = || {
-            let matches = |one: &&Override| message_type.is_some_and(|name| one.message_type.matches(name));
+            let matches =
+                |one: &&Override| message_type.is_some_and(|name| one.message_type.matches(name));
             self.overrides.iter().filter(matches)
         };
         Limits {
-            attempts: matching().find_map(|one| one.attempts).unwrap_or(self.limits.attempts),
-            same_error: matching().find_map(|one| one.same_error).unwrap_or(self.limits.same_error),
-            after_retries: matching().find_map(|one| one.after_retries).unwrap_or(self.limits.after_retries),
+            attempts: matching()
+                .find_map(|one| one.attempts)
+                .unwrap_or(self.limits.attempts),
+            same_error: matching()
+                .find_map(|one| one.same_error)
+                .unwrap_or(self.limits.same_error),
+            after_retries: matching()
+                .find_map(|one| one.after_retries)
+                .unwrap_or(self.limits.after_retries),
         }
     }
 
@@ -163,7 +180,9 @@ impl Judge {
         let limits = self.limits_for(case.message_type);
         let configured = self.rules.iter().map(move |rule| rule.tried(case, limits));
         let built_in = RULES.iter().map(move |rule| rule.tried(case, limits));
-        configured.chain(built_in).take(if case.failed(limits) { usize::MAX } else { 0 })
+        configured
+            .chain(built_in)
+            .take(if case.failed(limits) { usize::MAX } else { 0 })
     }
 
     /// How many more repeats of the error would change the verdict. If `None`, callers need not search for repeats.
@@ -172,14 +191,18 @@ impl Judge {
         if more <= 0 {
             return None;
         }
-        let often = Case { before: case.before + more, ..case.clone() };
+        let often = Case {
+            before: case.before + more,
+            ..case.clone()
+        };
         let decided = |case: &Case<'_>| self.judge(case).map(|found| (found.verdict, found.rule));
         (decided(case) != decided(&often)).then_some(more)
     }
 
     /// Whether the error has repeated often enough to count as poison.
     pub fn repeats(&self, case: &Case<'_>) -> bool {
-        case.seen().is_some_and(|seen| seen >= i64::from(self.limits_for(case.message_type).same_error))
+        case.seen()
+            .is_some_and(|seen| seen >= i64::from(self.limits_for(case.message_type).same_error))
     }
 }
 

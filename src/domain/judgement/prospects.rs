@@ -17,17 +17,31 @@ pub struct Prospects {
 impl Judge {
     pub fn prospects(&self, case: &Case<'_>) -> Prospects {
         let verdict = |case: &Case<'_>| self.judge(case).map(|judgement| judgement.verdict);
-        let repeated = |more| (more, verdict(&Case { before: case.before + more, ..case.clone() }));
+        let repeated = |more| {
+            (
+                more,
+                verdict(&Case {
+                    before: case.before + more,
+                    ..case.clone()
+                }),
+            )
+        };
         Prospects {
             signature: case.signature,
             verdict: verdict(case),
-            if_once: verdict(&Case { once: true, ..case.clone() }),
+            if_once: verdict(&Case {
+                once: true,
+                ..case.clone()
+            }),
             if_repeated: self.turns_at(case).map(repeated),
         }
     }
 
     /// Which text conditions of the configured rules hold. Unlike all others, they can depend on any number in the text.
     pub fn text_conditions(&self, error: &str) -> Vec<[bool; 2]> {
-        self.rules.iter().map(|rule| [rule.is_contained_in(error), rule.is_matched_by(error)]).collect()
+        self.rules
+            .iter()
+            .map(|rule| [rule.is_contained_in(error), rule.is_matched_by(error)])
+            .collect()
     }
 }

@@ -45,8 +45,10 @@ const INTRODUCTIONS: [&str; 11] = [
 ];
 
 /// What precedes the status in the messages of a trimmed build.
-const RESOURCE_KEYS: [&str; 2] =
-    ["net_http_message_not_success_statuscode, ", "net_http_message_not_success_statuscode_reason, "];
+const RESOURCE_KEYS: [&str; 2] = [
+    "net_http_message_not_success_statuscode, ",
+    "net_http_message_not_success_statuscode_reason, ",
+];
 
 /// gRPC codes and their HTTP equivalents.
 const GRPC: [(&str, u16); 13] = [
@@ -73,12 +75,20 @@ const BEFORE: usize = 40;
 /// A number only counts after words such as `status code`, before its reason phrase, or where .NET puts it.
 pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
     let bytes = lower.as_bytes();
-    let word = |at: usize| bytes.get(at).is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_');
+    let word = |at: usize| {
+        bytes
+            .get(at)
+            .is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_')
+    };
     let number = |at: usize| {
         let standing = !word(at.wrapping_sub(1)) && !word(at + 3);
-        let digits =
-            lower.get(at..at + 3).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
-        let status = digits.parse().ok().filter(|status| (400..600).contains(status) && standing)?;
+        let digits = lower
+            .get(at..at + 3)
+            .filter(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
+        let status = digits
+            .parse()
+            .ok()
+            .filter(|status| (400..600).contains(status) && standing)?;
         // A decimal point or a separator makes it a part of another number.
         let part = |byte: Option<&u8>, next: Option<&u8>| {
             matches!(byte, Some(b'.' | b',')) && next.is_some_and(u8::is_ascii_digit)
@@ -92,20 +102,31 @@ pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
         (introduced(lower, at) || followed(after) || placed_by_dotnet(kind, before, status, after))
             .then_some(status)
     };
-    let of_http = bytes.iter().enumerate().filter(|(_, byte)| matches!(byte, b'4' | b'5'));
-    of_http.map(|(at, _)| at).find_map(number).or_else(|| of_grpc(lower))
+    let of_http = bytes
+        .iter()
+        .enumerate()
+        .filter(|(_, byte)| matches!(byte, b'4' | b'5'));
+    of_http
+        .map(|(at, _)| at)
+        .find_map(number)
+        .or_else(|| of_grpc(lower))
 }
 
 fn introduced(lower: &str, at: usize) -> bool {
-    let from = (at.saturating_sub(BEFORE)..at).find(|from| lower.is_char_boundary(*from)).unwrap_or(at);
+    let from = (at.saturating_sub(BEFORE)..at)
+        .find(|from| lower.is_char_boundary(*from))
+        .unwrap_or(at);
     let before = lower[from..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
     // Allow a verb in between, as in `status code is 503`.
-    let before =
-        before.strip_suffix(" is").or_else(|| before.strip_suffix(" was")).unwrap_or(before).trim_end();
+    let before = before
+        .strip_suffix(" is")
+        .or_else(|| before.strip_suffix(" was"))
+        .unwrap_or(before)
+        .trim_end();
     INTRODUCTIONS.iter().any(|words| {
-        before
-            .strip_suffix(words)
-            .is_some_and(|rest| !rest.ends_with(|c: char| c.is_ascii_alphanumeric() && *words == "http"))
+        before.strip_suffix(words).is_some_and(|rest| {
+            !rest.ends_with(|c: char| c.is_ascii_alphanumeric() && *words == "http")
+        })
     })
 }
 
@@ -121,7 +142,8 @@ fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) 
         && match kind.map(simple) {
             Some("WebException") => before.ends_with(['(', '（']) && after.starts_with([')', '）']),
             Some("HttpRequestException") => {
-                let ends_there = after.trim_start().starts_with(['(', '（']) || matches!(after, "." | "。");
+                let ends_there =
+                    after.trim_start().starts_with(['(', '（']) || matches!(after, "." | "。");
                 before.trim_end().ends_with([':', '：']) && ends_there
             }
             _ => false,
@@ -137,7 +159,9 @@ fn followed(after: &str) -> bool {
 fn of_grpc(lower: &str) -> Option<u16> {
     let (_, after) = lower.split_once("statuscode=\"")?;
     let name = after.split('"').next()?;
-    GRPC.iter().find(|(code, _)| *code == name).map(|(_, status)| *status)
+    GRPC.iter()
+        .find(|(code, _)| *code == name)
+        .map(|(_, status)| *status)
 }
 
 #[cfg(test)]
@@ -159,7 +183,11 @@ mod tests {
         ] {
             let case = Case::of(Some(text), Instant::Infinity);
             assert_eq!(case.status, Some(400), "{text}");
-            assert_eq!(Judge::default().judge(&case).unwrap().verdict, Verdict::Compensate, "{text}");
+            assert_eq!(
+                Judge::default().judge(&case).unwrap().verdict,
+                Verdict::Compensate,
+                "{text}"
+            );
         }
     }
 
@@ -170,7 +198,11 @@ mod tests {
             "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (450) Datei belegt.",
             "System.Net.WebException: x ---> Shop.StockException: Artikel (404) fehlt",
         ] {
-            assert_eq!(Case::of(Some(text), Instant::Infinity).status, None, "{text}");
+            assert_eq!(
+                Case::of(Some(text), Instant::Infinity).status,
+                None,
+                "{text}"
+            );
         }
     }
 }

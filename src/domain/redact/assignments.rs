@@ -13,12 +13,18 @@ const VALUE_ENDS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 
 /// If the character at `at` separates a sensitive key from its value, returns the range of the value.
 pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<Range<usize>> {
-    let separator = text[at..].chars().next().filter(|c| matches!(c, '=' | ':' | '：' | '>'))?;
+    let separator = text[at..]
+        .chars()
+        .next()
+        .filter(|c| matches!(c, '=' | ':' | '：' | '>'))?;
     let (before, key) = split_key(&text[..at]);
     let rest = text[at + separator.len_utf8()..].trim_start_matches([' ', '\t']);
     let in_url = separator == '=' && before.ends_with(['?', '&']);
     let sensitive = match separator {
-        '=' => redactor.is_sensitive(key) || in_url && URL_PARAMETERS.contains(&&*key.to_ascii_lowercase()),
+        '=' => {
+            redactor.is_sensitive(key)
+                || in_url && URL_PARAMETERS.contains(&&*key.to_ascii_lowercase())
+        }
         '>' => before.ends_with('<') && redactor.is_sensitive(key),
         _ => !is_code(key) && redactor.is_sensitive(key),
     };
@@ -27,7 +33,11 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     }
     let value = match separator {
         '>' => 0..rest.find(&format!("</{key}>"))?,
-        _ if in_url => 0..rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c)).unwrap_or(rest.len()),
+        _ if in_url => {
+            0..rest
+                .find(|c: char| c.is_whitespace() || "&\"'".contains(c))
+                .unwrap_or(rest.len())
+        }
         _ => quoted(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
     };
     let start = text.len() - rest.len();
@@ -38,19 +48,28 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
 fn split_key(text: &str) -> (&str, &str) {
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
     let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
-    let start = text.char_indices().rev().take(MAX_KEY).take_while(|(_, c)| is_part(*c)).last();
+    let start = text
+        .char_indices()
+        .rev()
+        .take(MAX_KEY)
+        .take_while(|(_, c)| is_part(*c))
+        .last();
     text.split_at(start.map_or(text.len(), |(at, _)| at))
 }
 
 /// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and `Token.cs:line 5`.
 fn is_code(key: &str) -> bool {
-    ["Exception", ".cs", ".vb", ".fs"].iter().any(|end| key.ends_with(end))
+    ["Exception", ".cs", ".vb", ".fs"]
+        .iter()
+        .any(|end| key.ends_with(end))
 }
 
 /// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the text.
 fn quoted(text: &str) -> Option<Range<usize>> {
     // JSON inside a JSON string has its quotes escaped.
-    let quote = ["\"", "'", "\\\""].into_iter().find(|quote| text.starts_with(quote))?;
+    let quote = ["\"", "'", "\\\""]
+        .into_iter()
+        .find(|quote| text.starts_with(quote))?;
     let mut at = quote.len();
     while let Some(c) = text[at..].chars().next() {
         match text[at..].strip_prefix(quote) {
@@ -72,7 +91,9 @@ fn unquoted_length(text: &str) -> usize {
         match c {
             '{' | '[' | '(' if bracketed => depth += 1,
             '}' | ']' | ')' if depth > 0 => depth -= 1,
-            _ if depth == 0 && VALUE_ENDS.iter().any(|end| text[at..].starts_with(end)) => return at,
+            _ if depth == 0 && VALUE_ENDS.iter().any(|end| text[at..].starts_with(end)) => {
+                return at;
+            }
             _ => {}
         }
     }

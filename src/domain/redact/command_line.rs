@@ -30,8 +30,10 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
             result.push(format!("{name}={}", option_value(redactor, name, value)));
         } else if !name.contains("://") && redactor.is_sensitive(name) {
             result.push(format!("{name}={REDACTED}"));
-        } else if let Some(inner) =
-            value.split_once('=').map(|(key, _)| key).filter(|key| redactor.is_sensitive(key))
+        } else if let Some(inner) = value
+            .split_once('=')
+            .map(|(key, _)| key)
+            .filter(|key| redactor.is_sensitive(key))
         {
             // The option's value is itself an assignment, as in `--where=customer.email=..`.
             result.push(format!("{name}={inner}={REDACTED}"));
@@ -47,16 +49,25 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
 ///
 /// A password may contain any character unencoded, so anything that might be part of it is redacted too.
 pub fn redact_url(url: &str) -> String {
-    if url.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('=')) {
+    if url
+        .split_once("://")
+        .is_some_and(|(scheme, _)| !scheme.contains('='))
+    {
         return redact_address(url);
     }
     let has_secret = Redactor::default().rules.occur_in(url) || url.contains('@');
-    if has_secret { REDACTED.to_owned() } else { url.to_owned() }
+    if has_secret {
+        REDACTED.to_owned()
+    } else {
+        url.to_owned()
+    }
 }
 
 fn redact_address(url: &str) -> String {
     let redactor = Redactor::default();
-    let Some((scheme, rest)) = url.split_once("://") else { return url.to_owned() };
+    let Some((scheme, rest)) = url.split_once("://") else {
+        return url.to_owned();
+    };
     let (user, rest) = match end_of_user(rest) {
         None => (String::new(), rest),
         Some(end) => match rest[..end].split_once(':') {
@@ -64,7 +75,9 @@ fn redact_address(url: &str) -> String {
             None => (rest[..end].to_owned(), &rest[end..]),
         },
     };
-    let Some((place, query)) = rest.split_once('?') else { return format!("{scheme}://{user}{rest}") };
+    let Some((place, query)) = rest.split_once('?') else {
+        return format!("{scheme}://{user}{rest}");
+    };
     let query: Vec<String> = query
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
@@ -90,8 +103,14 @@ pub(super) fn end_of_user(rest: &str) -> Option<usize> {
     let parameters_hold_it = query
         .split('&')
         .filter(|parameter| parameter.contains('@'))
-        .all(|parameter| parameter.split_once('=').is_some_and(|(key, _)| PARAMETERS_WITH_AT.contains(&key)));
-    let has_port = authority.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());
+        .all(|parameter| {
+            parameter
+                .split_once('=')
+                .is_some_and(|(key, _)| PARAMETERS_WITH_AT.contains(&key))
+        });
+    let has_port = authority
+        .rsplit_once(':')
+        .is_none_or(|(_, port)| port.parse::<u16>().is_ok());
     let no_user = has_port && parameters_hold_it && !place.contains('@');
     if no_user { None } else { Some(last) }
 }
@@ -101,7 +120,11 @@ fn takes_secret(redactor: &Redactor, option: &str) -> bool {
 }
 
 fn option_value(redactor: &Redactor, option: &str, value: &str) -> String {
-    if redactor.is_sensitive(option) { REDACTED.to_owned() } else { redact_url(value) }
+    if redactor.is_sensitive(option) {
+        REDACTED.to_owned()
+    } else {
+        redact_url(value)
+    }
 }
 
 /// Redacts the URLs in a text, preserving whitespace.
@@ -110,7 +133,13 @@ fn redact_words(text: &str) -> String {
         return text.to_owned();
     }
     text.split_inclusive(char::is_whitespace)
-        .map(|word| if word.contains("://") { redact_address(word) } else { word.to_owned() })
+        .map(|word| {
+            if word.contains("://") {
+                redact_address(word)
+            } else {
+                word.to_owned()
+            }
+        })
         .collect()
 }
 
@@ -128,16 +157,34 @@ mod tests {
             ),
             ("postgres://ops@db/shop", "postgres://ops@db/shop"),
             ("postgres://db:5432/shop", "postgres://db:5432/shop"),
-            ("postgres://db:5432/shop?user=ops@tenant", "postgres://db:5432/shop?user=ops@tenant"),
+            (
+                "postgres://db:5432/shop?user=ops@tenant",
+                "postgres://db:5432/shop?user=ops@tenant",
+            ),
             (
                 "postgres:///shop?host=/run/pg&password=s3cret",
                 "postgres:///shop?host=/run/pg&password=[redacted]",
             ),
-            ("postgres:///shop?pass%77ord=s3cret", "postgres:///shop?pass%77ord=[redacted]"),
-            ("postgres://ops:s3@cret@db/shop", "postgres://ops:[redacted]@db/shop"),
-            ("postgres://ops:s3/cret@db/shop", "postgres://ops:[redacted]@db/shop"),
-            ("postgres://ops:s3?c#ret@db/shop", "postgres://ops:[redacted]@db/shop"),
-            ("postgres://ops:s3@c/ret@db/shop", "postgres://ops:[redacted]@db/shop"),
+            (
+                "postgres:///shop?pass%77ord=s3cret",
+                "postgres:///shop?pass%77ord=[redacted]",
+            ),
+            (
+                "postgres://ops:s3@cret@db/shop",
+                "postgres://ops:[redacted]@db/shop",
+            ),
+            (
+                "postgres://ops:s3/cret@db/shop",
+                "postgres://ops:[redacted]@db/shop",
+            ),
+            (
+                "postgres://ops:s3?c#ret@db/shop",
+                "postgres://ops:[redacted]@db/shop",
+            ),
+            (
+                "postgres://ops:s3@c/ret@db/shop",
+                "postgres://ops:[redacted]@db/shop",
+            ),
             ("host=db password=s3cret", "[redacted]"),
             ("Host=db;Pwd=s3cret", "[redacted]"),
             ("Host=db;Password=s3://cret", "[redacted]"),
@@ -155,28 +202,64 @@ mod tests {
 
     #[test]
     fn a_command_line_keeps_all_but_its_secrets() {
-        let argv = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
+        let argv = |words: &[&str]| {
+            words
+                .iter()
+                .map(|word| (*word).to_owned())
+                .collect::<Vec<_>>()
+        };
         for (given, expected) in [
             (
-                &["whizbang", "--database-url", "postgres://u:p@h/d", "promote"][..],
-                &["whizbang", "--database-url", "postgres://u:[redacted]@h/d", "promote"][..],
+                &[
+                    "whizbang",
+                    "--database-url",
+                    "postgres://u:p@h/d",
+                    "promote",
+                ][..],
+                &[
+                    "whizbang",
+                    "--database-url",
+                    "postgres://u:[redacted]@h/d",
+                    "promote",
+                ][..],
             ),
-            (&["--database-url=host=h password=p"], &["--database-url=[redacted]"]),
-            (&["PGPASSWORD=p", "whizbang"], &["PGPASSWORD=[redacted]", "whizbang"]),
-            (&["--where", "customer.email=a@b.c"], &["--where", "customer.email=[redacted]"]),
-            (&["--where=customer.email=a@b.c"], &["--where=customer.email=[redacted]"]),
-            (&["--api-token", "t", "x"], &["--api-token", "[redacted]", "x"]),
+            (
+                &["--database-url=host=h password=p"],
+                &["--database-url=[redacted]"],
+            ),
+            (
+                &["PGPASSWORD=p", "whizbang"],
+                &["PGPASSWORD=[redacted]", "whizbang"],
+            ),
+            (
+                &["--where", "customer.email=a@b.c"],
+                &["--where", "customer.email=[redacted]"],
+            ),
+            (
+                &["--where=customer.email=a@b.c"],
+                &["--where=customer.email=[redacted]"],
+            ),
+            (
+                &["--api-token", "t", "x"],
+                &["--api-token", "[redacted]", "x"],
+            ),
             (
                 &["--reason", "see https://wiki/x: mail a@b.c"],
                 &["--reason", "see https://wiki/x: mail a@b.c"],
             ),
-            (&["--reason=was postgres://u:p@h/d then"], &["--reason=was postgres://u:[redacted]@h/d then"]),
+            (
+                &["--reason=was postgres://u:p@h/d then"],
+                &["--reason=was postgres://u:[redacted]@h/d then"],
+            ),
             (
                 &["--failure-reason=throttled", "--expect", "3"],
                 &["--failure-reason=throttled", "--expect", "3"],
             ),
         ] {
-            assert_eq!(redact_argv(&argv(given), &Redactor::default()), argv(expected));
+            assert_eq!(
+                redact_argv(&argv(given), &Redactor::default()),
+                argv(expected)
+            );
         }
     }
 

@@ -31,7 +31,9 @@ const MAX_EMAIL_PART: usize = 255;
 /// If a URL's `://` is at `at`, returns the range of its password.
 pub(super) fn url_password(text: &str, at: usize) -> Option<Range<usize>> {
     let start = at + "://".len();
-    let url = run(text[at..].strip_prefix("://")?, MAX_URL, |c| !c.is_whitespace());
+    let url = run(text[at..].strip_prefix("://")?, MAX_URL, |c| {
+        !c.is_whitespace()
+    });
     let end = end_of_user(url)?;
     Some(start + url[..end].find(':')? + 1..start + end)
 }
@@ -45,43 +47,69 @@ pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
     if before.ends_with(|c: char| c.is_ascii_alphanumeric()) {
         return None;
     }
-    let whole = || token(rest).or_else(|| private_key(rest)).or_else(|| iban(rest)).or_else(|| card(rest));
+    let whole = || {
+        token(rest)
+            .or_else(|| private_key(rest))
+            .or_else(|| iban(rest))
+            .or_else(|| card(rest))
+    };
     let found = credential(rest).or_else(|| whole().map(|length| 0..length))?;
     Some(at + found.start..at + found.end)
 }
 
 /// The beginning of a text, up to `limit` characters that pass the test.
 fn run(text: &str, limit: usize, test: impl Fn(char) -> bool) -> &str {
-    &text[..text.chars().take(limit).take_while(|c| test(*c)).map(char::len_utf8).sum()]
+    &text[..text
+        .chars()
+        .take(limit)
+        .take_while(|c| test(*c))
+        .map(char::len_utf8)
+        .sum()]
 }
 
 fn token_run(text: &str) -> &str {
-    run(text, usize::MAX, |c| c.is_ascii_alphanumeric() || "-._~+/=%".contains(c)).trim_end_matches('.')
+    run(text, usize::MAX, |c| {
+        c.is_ascii_alphanumeric() || "-._~+/=%".contains(c)
+    })
+    .trim_end_matches('.')
 }
 
 fn email(text: &str, at: usize) -> Option<Range<usize>> {
     let in_name = |c: &char| c.is_alphanumeric() || "._%+-".contains(*c);
-    let name: usize =
-        text[..at].chars().rev().take(MAX_EMAIL_PART).take_while(in_name).map(char::len_utf8).sum();
-    let domain = run(&text[at + 1..], MAX_EMAIL_PART, |c| c.is_alphanumeric() || ".-".contains(c));
+    let name: usize = text[..at]
+        .chars()
+        .rev()
+        .take(MAX_EMAIL_PART)
+        .take_while(in_name)
+        .map(char::len_utf8)
+        .sum();
+    let domain = run(&text[at + 1..], MAX_EMAIL_PART, |c| {
+        c.is_alphanumeric() || ".-".contains(c)
+    });
     let domain = domain.trim_end_matches(['.', '-']);
     // `package@1.2.3` is a version.
     let (_, top_level) = domain.rsplit_once('.')?;
-    (name > 0 && top_level.starts_with(char::is_alphabetic)).then(|| at - name..at + 1 + domain.len())
+    (name > 0 && top_level.starts_with(char::is_alphabetic))
+        .then(|| at - name..at + 1 + domain.len())
 }
 
 /// The credential in `Bearer ..` or `Basic ..`. An ordinary word, as in `Basic authentication`, is not one.
 fn credential(text: &str) -> Option<Range<usize>> {
-    let begins =
-        |scheme: &&str| text.get(..scheme.len()).is_some_and(|word| word.eq_ignore_ascii_case(scheme));
+    let begins = |scheme: &&str| {
+        text.get(..scheme.len())
+            .is_some_and(|word| word.eq_ignore_ascii_case(scheme))
+    };
     let start = ["Bearer ", "Basic "].into_iter().find(begins)?.len();
     let value = token_run(&text[start..]);
-    let is_word = value.len() < MIN_TOKEN && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
+    let is_word =
+        value.len() < MIN_TOKEN && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
     (value.len() >= MIN_CREDENTIAL && !is_word).then(|| start..start + value.len())
 }
 
 fn token(text: &str) -> Option<usize> {
-    TOKEN_PREFIXES.iter().find(|prefix| text.starts_with(*prefix))?;
+    TOKEN_PREFIXES
+        .iter()
+        .find(|prefix| text.starts_with(*prefix))?;
     Some(token_run(text).len()).filter(|length| *length >= MIN_TOKEN)
 }
 
@@ -89,22 +117,37 @@ fn token(text: &str) -> Option<usize> {
 fn private_key(text: &str) -> Option<usize> {
     const END_OF_LABEL: &str = "PRIVATE KEY-----";
     let label = run(text.strip_prefix("-----BEGIN ")?, 40, |c| c != '-');
-    let last = || text.match_indices(END_OF_LABEL).nth(1).map_or(text.len(), |(at, end)| at + end.len());
+    let last = || {
+        text.match_indices(END_OF_LABEL)
+            .nth(1)
+            .map_or(text.len(), |(at, end)| at + end.len())
+    };
     label.ends_with("PRIVATE KEY").then(last)
 }
 
 /// An IBAN with valid check digits, written in one piece or in groups.
 fn iban(text: &str) -> Option<usize> {
-    let [a, b, c, d, ..] = text.as_bytes() else { return None };
-    if !(a.is_ascii_alphabetic() && b.is_ascii_alphabetic() && c.is_ascii_digit() && d.is_ascii_digit()) {
+    let [a, b, c, d, ..] = text.as_bytes() else {
+        return None;
+    };
+    if !(a.is_ascii_alphabetic()
+        && b.is_ascii_alphabetic()
+        && c.is_ascii_digit()
+        && d.is_ascii_digit())
+    {
         return None;
     }
     // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely are.
     let may_be_id = a.is_ascii_lowercase() && a.is_ascii_hexdigit() && b.is_ascii_hexdigit();
     let is_iban = |iban: &str| {
         let is_id = may_be_id && iban.bytes().skip(4).any(|byte| byte.is_ascii_alphabetic());
-        let values = iban[4..].chars().chain(iban[..4].chars()).filter_map(|c| c.to_digit(36));
-        let remainder = values.fold(0, |sum, value| (sum * if value < 10 { 10 } else { 100 } + value) % 97);
+        let values = iban[4..]
+            .chars()
+            .chain(iban[..4].chars())
+            .filter_map(|c| c.to_digit(36));
+        let remainder = values.fold(0, |sum, value| {
+            (sum * if value < 10 { 10 } else { 100 } + value) % 97
+        });
         iban.len() >= 15 && remainder == 1 && !is_id
     };
     longest_grouped(text, 34, is_iban)

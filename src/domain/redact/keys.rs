@@ -4,8 +4,9 @@
 const WORD_LENGTH: usize = 4;
 /// Words that are often joined to a short name without a separator.
 const COMPANIONS: [&str; 22] = [
-    "credit", "debit", "payment", "bank", "gift", "id", "user", "client", "customer", "employee", "member",
-    "number", "num", "no", "nr", "holder", "data", "details", "info", "expiry", "hash", "value",
+    "credit", "debit", "payment", "bank", "gift", "id", "user", "client", "customer", "employee",
+    "member", "number", "num", "no", "nr", "holder", "data", "details", "info", "expiry", "hash",
+    "value",
 ];
 
 /// Names of sensitive keys, lower-case, without separators.
@@ -16,9 +17,13 @@ pub(super) struct KeyRules {
 
 impl KeyRules {
     pub(super) fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let names =
-            names.into_iter().map(|name| words(name.as_ref()).concat()).filter(|name| !name.is_empty());
-        Self { names: names.collect() }
+        let names = names
+            .into_iter()
+            .map(|name| words(name.as_ref()).concat())
+            .filter(|name| !name.is_empty());
+        Self {
+            names: names.collect(),
+        }
     }
 
     pub(super) fn matches(&self, key: &str) -> bool {
@@ -39,7 +44,9 @@ impl KeyRules {
         self.names.iter().any(|name| lower.contains(name.as_str())) || {
             // Also find names that are split by punctuation, such as `e-mail` and `pass_word`.
             let joined: String = lower.chars().filter(|c| c.is_alphanumeric()).collect();
-            self.names.iter().any(|name| name.chars().count() > WORD_LENGTH && joined.contains(name.as_str()))
+            self.names
+                .iter()
+                .any(|name| name.chars().count() > WORD_LENGTH && joined.contains(name.as_str()))
         }
     }
 }
@@ -48,8 +55,11 @@ impl KeyRules {
 fn is_word(word: &str, name: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
     [word, singular].into_iter().any(|word| {
-        word.strip_prefix(name).is_some_and(|rest| rest.is_empty() || COMPANIONS.contains(&rest))
-            || word.strip_suffix(name).is_some_and(|rest| COMPANIONS.contains(&rest))
+        word.strip_prefix(name)
+            .is_some_and(|rest| rest.is_empty() || COMPANIONS.contains(&rest))
+            || word
+                .strip_suffix(name)
+                .is_some_and(|rest| COMPANIONS.contains(&rest))
     })
 }
 
@@ -64,7 +74,8 @@ pub(super) fn words(key: &str) -> Vec<String> {
         // The last capital of a run starts the next word (`IDCard`), unless only a plural `s` follows (`SSNs`).
         let plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
         let begins = c.is_uppercase()
-            && (previous.is_lowercase() || (previous.is_uppercase() && lower_at(index + 1) && !plural));
+            && (previous.is_lowercase()
+                || (previous.is_uppercase() && lower_at(index + 1) && !plural));
         if (begins || !c.is_alphabetic()) && !word.is_empty() {
             words.push(std::mem::take(&mut word));
         }

@@ -71,12 +71,18 @@ impl Redactor {
     /// A name of up to four letters must be a word of the key, so that `card` hits `cardNumber` and `creditcard`
     /// but not `discard`; a longer one may stand anywhere in it.
     pub fn new(keys: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        Self { rules: KeyRules::new(keys) }
+        Self {
+            rules: KeyRules::new(keys),
+        }
     }
 
     /// A redactor for [`DEFAULT_KEYS`] and these names.
     pub fn with_defaults(configured: &[String]) -> Self {
-        Self::new(DEFAULT_KEYS.into_iter().chain(configured.iter().map(String::as_str)))
+        Self::new(
+            DEFAULT_KEYS
+                .into_iter()
+                .chain(configured.iter().map(String::as_str)),
+        )
     }
 
     pub fn is_sensitive(&self, key: &str) -> bool {
@@ -94,16 +100,21 @@ impl Redactor {
         match value {
             Value::Object(object) => {
                 let is_pair = object.iter().any(|(key, value)| {
-                    ["name", "key", "header"].iter().any(|name| key.eq_ignore_ascii_case(name))
+                    ["name", "key", "header"]
+                        .iter()
+                        .any(|name| key.eq_ignore_ascii_case(name))
                         && value.as_str().is_some_and(|name| self.is_sensitive(name))
                 });
                 object
                     .iter_mut()
                     .map(|(key, value)| {
-                        let pair_value =
-                            is_pair && ["value", "values"].iter().any(|name| key.eq_ignore_ascii_case(name));
+                        let pair_value = is_pair
+                            && ["value", "values"]
+                                .iter()
+                                .any(|name| key.eq_ignore_ascii_case(name));
                         // A boolean such as `hasAddress` is not personal data.
-                        let personal = !value.is_boolean() && personal::matches(key, place.of_person)
+                        let personal = !value.is_boolean()
+                            && personal::matches(key, place.of_person)
                             || personal::is_about_person(key, false) && holds_name(value);
                         if pair_value || personal || self.rules.matches(key) {
                             redact_value(value)
@@ -114,7 +125,10 @@ impl Redactor {
                     })
                     .sum()
             }
-            Value::Array(items) => items.iter_mut().map(|item| self.redact_at(item, place)).sum(),
+            Value::Array(items) => items
+                .iter_mut()
+                .map(|item| self.redact_at(item, place))
+                .sum(),
             Value::String(text) => self.redact_embedded(text, place),
             Value::Null | Value::Bool(_) | Value::Number(_) => 0,
         }
@@ -127,7 +141,13 @@ impl Redactor {
         }
         match serde_json::from_str::<Value>(text) {
             Ok(mut inner) if place.embedded < MAX_EMBEDDED => {
-                let count = self.redact_at(&mut inner, Place { embedded: place.embedded + 1, ..place });
+                let count = self.redact_at(
+                    &mut inner,
+                    Place {
+                        embedded: place.embedded + 1,
+                        ..place
+                    },
+                );
                 if count > 0 {
                     *text = inner.to_string();
                 }
@@ -153,7 +173,9 @@ impl Redactor {
 /// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id or a role.
 fn holds_name(value: &Value) -> bool {
     match value {
-        Value::String(text) => text.trim().contains(' ') && !text.trim_start().starts_with(['{', '[']),
+        Value::String(text) => {
+            text.trim().contains(' ') && !text.trim_start().starts_with(['{', '['])
+        }
         Value::Array(items) => items.iter().any(holds_name),
         _ => false,
     }
@@ -196,7 +218,9 @@ mod tests {
     #[test]
     fn personal_names_are_redacted_but_ids_are_not() {
         assert_eq!(
-            redacted(json!({"driver": "Maria Lopez", "passengers": ["Maria Lopez"], "customer": "C-17"})),
+            redacted(
+                json!({"driver": "Maria Lopez", "passengers": ["Maria Lopez"], "customer": "C-17"})
+            ),
             json!({"driver": REDACTED, "passengers": REDACTED, "customer": "C-17"})
         );
     }
@@ -213,8 +237,7 @@ mod tests {
 
     #[test]
     fn json_inside_a_string_is_followed() {
-        let body =
-            json!({"body": r#"{"user":{"email":"a@b.c"},"n":12345678901234567890123456789012345678901}"#});
+        let body = json!({"body": r#"{"user":{"email":"a@b.c"},"n":12345678901234567890123456789012345678901}"#});
         assert_eq!(
             redacted(body),
             json!({"body": r#"{"user":{"email":"[redacted]"},"n":12345678901234567890123456789012345678901}"#})
@@ -234,7 +257,11 @@ mod tests {
             deep = Value::String(deep).to_string();
         }
         assert!(!redacted(json!(deep)).to_string().contains("hunter2"));
-        let nested = format!("{}{{\"password\":\"hunter2\"}}{}", "[".repeat(300), "]".repeat(300));
+        let nested = format!(
+            "{}{{\"password\":\"hunter2\"}}{}",
+            "[".repeat(300),
+            "]".repeat(300)
+        );
         assert_eq!(redacted(json!(nested)), json!(REDACTED));
     }
 
@@ -243,7 +270,10 @@ mod tests {
         let redactor = Redactor::new(["iban"]);
         let mut value = json!({"iban": "DE1", "customerIban": "DE2", "password": "kept"});
         assert_eq!(redactor.redact(&mut value), 2);
-        assert_eq!(value, json!({"iban": REDACTED, "customerIban": REDACTED, "password": "kept"}));
+        assert_eq!(
+            value,
+            json!({"iban": REDACTED, "customerIban": REDACTED, "password": "kept"})
+        );
     }
 
     #[test]
@@ -264,7 +294,10 @@ mod tests {
             })
         );
         // Truncated, so it cannot be parsed.
-        assert_eq!(redacted(json!(r#"{"customer":{"name":"Maria"#)), json!(REDACTED));
+        assert_eq!(
+            redacted(json!(r#"{"customer":{"name":"Maria"#)),
+            json!(REDACTED)
+        );
         assert_eq!(redacted(json!(r#"{"postCode":"12345"#)), json!(REDACTED));
     }
 

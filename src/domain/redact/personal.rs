@@ -32,8 +32,8 @@ const PERSONS: [&str; 21] = [
 const ABOUT: [&str; 5] = ["data", "details", "info", "information", "profile"];
 /// Prefixes that make a name personal: `firstName`, `shippingName`.
 const PARTS: [&str; 13] = [
-    "first", "last", "sur", "fore", "given", "family", "middle", "maiden", "nick", "shipping", "billing",
-    "delivery", "owner",
+    "first", "last", "sur", "fore", "given", "family", "middle", "maiden", "nick", "shipping",
+    "billing", "delivery", "owner",
 ];
 /// Qualifiers of a name that are ignored: `customerFullName`.
 const WHOLE: [&str; 4] = ["full", "display", "legal", "preferred"];
@@ -88,12 +88,25 @@ const GLUED: [&str; 4] = ["name", "address", "code", "number"];
 
 /// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name` does too.
 pub(super) fn matches(key: &str, of_person: bool) -> bool {
-    let mut parts: Vec<String> = if of_person { vec!["person".to_owned()] } else { Vec::new() };
-    parts.extend(words(key).iter().flat_map(|word| split_compound(singular(word))).map(str::to_owned));
+    let mut parts: Vec<String> = if of_person {
+        vec!["person".to_owned()]
+    } else {
+        Vec::new()
+    };
+    parts.extend(
+        words(key)
+            .iter()
+            .flat_map(|word| split_compound(singular(word)))
+            .map(str::to_owned),
+    );
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-    let Some(last) = parts.last().filter(|last| !HARMLESS.contains(last)) else { return false };
+    let Some(last) = parts.last().filter(|last| !HARMLESS.contains(last)) else {
+        return false;
+    };
     LAST.contains(last)
-        || parts.windows(2).any(|pair| PAIRS.iter().any(|known| known == pair))
+        || parts
+            .windows(2)
+            .any(|pair| PAIRS.iter().any(|known| known == pair))
         || parts.iter().enumerate().any(|(at, word)| match *word {
             "name" => is_personal_name(&parts[..at]),
             "address" => !parts[..at].last().is_some_and(|of| MACHINES.contains(of)),
@@ -138,7 +151,10 @@ fn singular(word: &str) -> &str {
 
 /// Splits a compound such as `postcode` in two. Other words stay whole.
 fn split_compound(word: &str) -> impl Iterator<Item = &str> {
-    let cut = GLUED.iter().find_map(|end| word.strip_suffix(end)).map_or(0, str::len);
+    let cut = GLUED
+        .iter()
+        .find_map(|end| word.strip_suffix(end))
+        .map_or(0, str::len);
     let (first, second) = word.split_at(cut);
     [first, second].into_iter().filter(|part| !part.is_empty())
 }
@@ -240,7 +256,13 @@ mod tests {
 
     #[test]
     fn a_name_is_personal_in_an_object_about_a_person() {
-        for key in ["customer", "Customers", "customerDetails", "billing_contact", "order.buyer"] {
+        for key in [
+            "customer",
+            "Customers",
+            "customerDetails",
+            "billing_contact",
+            "order.buyer",
+        ] {
             assert!(is_about_person(key, false), "{key}");
         }
         for key in ["customerOrder", "product", "details", "tenant"] {

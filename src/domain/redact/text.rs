@@ -8,7 +8,9 @@ impl Redactor {
     /// Replaces passwords in URLs, the values of sensitive keys, and everything that [`redact_formats`] does.
     pub fn redact_text(&self, text: &str) -> String {
         let text = replace(text, formats::url_password);
-        redact_formats(&replace(&text, |text, at| assignments::value_after(text, at, self)))
+        redact_formats(&replace(&text, |text, at| {
+            assignments::value_after(text, at, self)
+        }))
     }
 }
 
@@ -41,9 +43,13 @@ mod tests {
     fn assert_redacts(redactor: &Redactor, texts: &[&str]) {
         for marked in texts {
             let parts = marked.split(['⟦', '⟧']).enumerate();
-            let expected: String =
-                parts.map(|(index, part)| if index % 2 == 1 { REDACTED } else { part }).collect();
-            assert_eq!(redactor.redact_text(&marked.replace(['⟦', '⟧'], "")), expected);
+            let expected: String = parts
+                .map(|(index, part)| if index % 2 == 1 { REDACTED } else { part })
+                .collect();
+            assert_eq!(
+                redactor.redact_text(&marked.replace(['⟦', '⟧'], "")),
+                expected
+            );
         }
     }
 
@@ -69,7 +75,10 @@ mod tests {
                 "A.OuterException: token=⟦abc⟧ ---> A.InnerException: late",
             ],
         );
-        assert_redacts(&Redactor::new(["tax-id"]), &["no payer with TaxId=⟦12/345⟧; giving up"]);
+        assert_redacts(
+            &Redactor::new(["tax-id"]),
+            &["no payer with TaxId=⟦12/345⟧; giving up"],
+        );
     }
 
     #[test]

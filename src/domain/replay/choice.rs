@@ -75,15 +75,19 @@ pub enum Rivalry {
 /// Checks whether the message can also run from `other`, or has done so since `letter` died.
 pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     let rival = &other.letter;
-    let same_work = rival.source_id == letter.source_id && replay_table(rival) == replay_table(letter);
-    if !same_work || rival.dead_letter_id == letter.dead_letter_id || other.owner == Owner::Foreign {
+    let same_work =
+        rival.source_id == letter.source_id && replay_table(rival) == replay_table(letter);
+    if !same_work || rival.dead_letter_id == letter.dead_letter_id || other.owner == Owner::Foreign
+    {
         return None;
     }
     if unrecovered(rival) {
         return (!other.is_out_of_play()).then_some(Rivalry::Unrecovered);
     }
     let since = rival.chronological_key() > letter.chronological_key()
-        || rival.recovered_at.is_some_and(|at| at > letter.dead_lettered_at);
+        || rival
+            .recovered_at
+            .is_some_and(|at| at > letter.dead_lettered_at);
     since.then_some(Rivalry::RecoveredSince)
 }
 
@@ -97,9 +101,13 @@ fn given_up(letter: &DeadLetter) -> bool {
 ///
 /// This service's dead letters take precedence over those of other services.
 pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) -> Option<Choice> {
-    let of_table =
-        |candidate: &&Candidate| table.is_none_or(|table| candidate.letter.source_table == table.wh_name());
-    let exact = candidates.iter().filter(of_table).find(|candidate| candidate.letter.dead_letter_id == named);
+    let of_table = |candidate: &&Candidate| {
+        table.is_none_or(|table| candidate.letter.source_table == table.wh_name())
+    };
+    let exact = candidates
+        .iter()
+        .filter(of_table)
+        .find(|candidate| candidate.letter.dead_letter_id == named);
     let mut ambiguous = Vec::new();
     let chosen = match exact {
         Some(exact) => exact,
@@ -122,8 +130,10 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
                 .copied()
                 .filter(|candidate| unrecovered(&candidate.letter) && ours(candidate))
                 .collect();
-            let tables: BTreeSet<&str> =
-                open.iter().map(|found| found.letter.source_table.as_str()).collect();
+            let tables: BTreeSet<&str> = open
+                .iter()
+                .map(|found| found.letter.source_table.as_str())
+                .collect();
             if tables.len() > 1 {
                 ambiguous = open.iter().map(|found| found.letter.clone()).collect();
             }
@@ -148,16 +158,19 @@ fn choice_with_rivals(
             && other.owner != Owner::Foreign
             && replay_table(&other.letter) == replay_table(letter)
     });
-    let recovered_since =
-        candidates.iter().map(|other| (other, other.letter.chronological_key())).filter(|(other, at)| {
+    let recovered_since = candidates
+        .iter()
+        .map(|other| (other, other.letter.chronological_key()))
+        .filter(|(other, at)| {
             other.letter.source_id == letter.source_id
                 && !unrecovered(&other.letter)
                 && other.owner != Owner::Foreign
                 && replay_table(&other.letter) == replay_table(letter)
                 && *at > chosen.letter.chronological_key()
         });
-    let recovered_since =
-        recovered_since.max_by_key(|(_, at)| *at).map(|(other, _)| other.letter.dead_letter_id);
+    let recovered_since = recovered_since
+        .max_by_key(|(_, at)| *at)
+        .map(|(other, _)| other.letter.dead_letter_id);
     let (mut others, mut out_of_play, mut newer) = (Vec::new(), Vec::new(), None);
     for rival in rivals {
         // A broker import that was requeued fails again as an inbox message.
@@ -171,5 +184,12 @@ fn choice_with_rivals(
             others.push(rival.clone());
         }
     }
-    Choice { chosen: chosen.clone(), ambiguous, others, given_up: out_of_play, newer, recovered_since }
+    Choice {
+        chosen: chosen.clone(),
+        ambiguous,
+        others,
+        given_up: out_of_play,
+        newer,
+        recovered_since,
+    }
 }

@@ -50,7 +50,8 @@ impl StreamLetter {
 
     /// Whether this message has to run before `later` can be requeued.
     fn holds_back(&self, later: &Self, requeue: Requeue) -> bool {
-        let is_on_its_way = self.is_being_recovered && requeue != Requeue::Now && self.died_before(later);
+        let is_on_its_way =
+            self.is_being_recovered && requeue != Requeue::Now && self.died_before(later);
         self.is_open && self.message_id != later.message_id && !is_on_its_way
     }
 
@@ -87,7 +88,10 @@ impl DeadLetterQueues {
     pub fn new(letters: Vec<StreamLetter>, items_by_version: bool) -> Self {
         let mut by_queue: BTreeMap<LetterQueue, Vec<StreamLetter>> = BTreeMap::new();
         for letter in letters.into_iter().filter(StreamLetter::has_a_place) {
-            by_queue.entry(letter.queue.clone()).or_default().push(letter);
+            by_queue
+                .entry(letter.queue.clone())
+                .or_default()
+                .push(letter);
         }
 
         let mut sorted = Self::default();
@@ -95,7 +99,9 @@ impl DeadLetterQueues {
             let follows_versions = queue.table != WorkTable::Perspective || items_by_version;
             sort(&mut letters, follows_versions);
             for (index, letter) in letters.iter().enumerate() {
-                sorted.places.insert(letter.dead_letter_id, (sorted.queues.len(), index));
+                sorted
+                    .places
+                    .insert(letter.dead_letter_id, (sorted.queues.len(), index));
             }
             sorted.queues.push(letters);
         }
@@ -104,7 +110,9 @@ impl DeadLetterQueues {
 
     /// Whether the dead letter shares its queue with another.
     pub fn has_neighbours(&self, dead_letter: Uuid) -> bool {
-        self.places.get(&dead_letter).is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
+        self.places
+            .get(&dead_letter)
+            .is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
 
     /// Objects if the message would overtake an earlier one.
@@ -115,8 +123,9 @@ impl DeadLetterQueues {
         let requeue = *batch.get(&dead_letter)?;
         let &(queue, index) = self.places.get(&dead_letter)?;
         let letter = &self.queues[queue][index];
-        let mut earlier =
-            self.queues[queue][..index].iter().filter(|other| other.holds_back(letter, requeue));
+        let mut earlier = self.queues[queue][..index]
+            .iter()
+            .filter(|other| other.holds_back(letter, requeue));
         let nearest = earlier.clone().next_back()?;
 
         let objection = |earlier: &StreamLetter, advice: &str| {
@@ -135,35 +144,51 @@ impl DeadLetterQueues {
         if !returns_first {
             let replay = command!("replay --stream {}", letter.queue.stream_id);
             let is_staggered = requeue == Requeue::AtRandom && nearest.died_before(letter);
-            let remedy =
-                if is_staggered { "pass `--stagger 0s`".to_owned() } else { format!("use {replay}") };
-            let advice = format!("the service can't be relied on to requeue that one first; {remedy}");
+            let remedy = if is_staggered {
+                "pass `--stagger 0s`".to_owned()
+            } else {
+                format!("use {replay}")
+            };
+            let advice =
+                format!("the service can't be relied on to requeue that one first; {remedy}");
             return Some(objection(nearest, &advice));
         }
 
-        let named = earlier.find(|other| !batch.contains_key(&other.dead_letter_id)).unwrap_or(nearest);
-        Some(objection(named, "requeue that one too, or give it up").lapsing_with(nearest.dead_letter_id))
+        let named = earlier
+            .find(|other| !batch.contains_key(&other.dead_letter_id))
+            .unwrap_or(nearest);
+        Some(
+            objection(named, "requeue that one too, or give it up")
+                .lapsing_with(nearest.dead_letter_id),
+        )
     }
 }
 
 /// Sorts a queue by the best evidence that all of its messages have, and drops those whose place is unknown.
 fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
     let sender = |letter: &StreamLetter| letter.origin.as_ref().map(|(service, _)| service.clone());
-    let has_one_origin =
-        letters.iter().all(|letter| letter.origin.is_some() && sender(letter) == sender(&letters[0]));
+    let has_one_origin = letters
+        .iter()
+        .all(|letter| letter.origin.is_some() && sender(letter) == sender(&letters[0]));
     let is_stored = |letter: &StreamLetter| letter.version.is_some();
 
-    if follows_versions && (letters.iter().all(is_stored) || !has_one_origin && ids_mislead(letters)) {
+    if follows_versions
+        && (letters.iter().all(is_stored) || !has_one_origin && ids_mislead(letters))
+    {
         letters.retain(is_stored);
         letters.sort_by_key(|letter| letter.version);
     } else if has_one_origin {
         letters.sort_by_key(|letter| {
-            (letter.origin.as_ref().map(|&(_, sequence)| sequence), letter.ordering_id)
+            (
+                letter.origin.as_ref().map(|&(_, sequence)| sequence),
+                letter.ordering_id,
+            )
         });
     } else {
         // Projections follow any id. Elsewhere an id stands for the time, which only a UUIDv7 has.
         letters.retain(|letter| {
-            letter.queue.table == WorkTable::Perspective || letter.ordering_id.get_version_num() == 7
+            letter.queue.table == WorkTable::Perspective
+                || letter.ordering_id.get_version_num() == 7
         });
         letters.sort_by_key(|letter| letter.ordering_id);
     }
@@ -171,7 +196,9 @@ fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
 
 /// Whether the ids of the stored events would lose or contradict the order of their versions.
 fn ids_mislead(letters: &[StreamLetter]) -> bool {
-    let stored = letters.iter().filter_map(|letter| Some((letter.version?, letter.ordering_id)));
+    let stored = letters
+        .iter()
+        .filter_map(|letter| Some((letter.version?, letter.ordering_id)));
     let ids: Vec<Uuid> = stored.collect::<BTreeMap<_, _>>().into_values().collect();
     ids.len() > 1 && !(ids.is_sorted() && ids.iter().all(|id| id.get_version_num() == 7))
 }
@@ -190,7 +217,11 @@ mod tests {
         StreamLetter {
             dead_letter_id: letter_id(number),
             message_id,
-            queue: LetterQueue { table: WorkTable::Outbox, stream_id: Uuid::max(), perspective: None },
+            queue: LetterQueue {
+                table: WorkTable::Outbox,
+                stream_id: Uuid::max(),
+                perspective: None,
+            },
             message_type: "Shop.OrderPlaced".to_owned(),
             is_open: true,
             ordering_id: message_id,
@@ -211,60 +242,108 @@ mod tests {
     }
 
     /// The dead letter that the one with this number has to wait for.
-    fn waits_for<const N: usize>(letters: [StreamLetter; N], number: u128, requeue: Requeue) -> Option<Uuid> {
+    fn waits_for<const N: usize>(
+        letters: [StreamLetter; N],
+        number: u128,
+        requeue: Requeue,
+    ) -> Option<Uuid> {
         let queues = DeadLetterQueues::new(letters.to_vec(), true);
-        queues.objection(letter_id(number), &Batch::from([(letter_id(number), requeue)]))?.lapses_with
+        queues
+            .objection(
+                letter_id(number),
+                &Batch::from([(letter_id(number), requeue)]),
+            )?
+            .lapses_with
     }
 
     #[test]
     fn a_message_waits_for_the_nearest_open_one_before_it() {
-        let closed = StreamLetter { is_open: false, ..letter(2) };
+        let closed = StreamLetter {
+            is_open: false,
+            ..letter(2)
+        };
         let letters = [letter(4), letter(3), closed, letter(1)];
 
         assert_eq!(waits_for(letters.clone(), 1, Requeue::Now), None);
-        assert_eq!(waits_for(letters.clone(), 3, Requeue::Now), Some(letter_id(1)));
+        assert_eq!(
+            waits_for(letters.clone(), 3, Requeue::Now),
+            Some(letter_id(1))
+        );
         assert_eq!(waits_for(letters, 4, Requeue::Now), Some(letter_id(3)));
     }
 
     #[test]
     fn the_objection_names_the_first_dead_letter_that_was_not_selected() {
         let queues = DeadLetterQueues::new((1..=4).map(letter).collect(), true);
-        let batch = [1, 3, 4].map(|number| (letter_id(number), Requeue::Now)).into();
+        let batch = [1, 3, 4]
+            .map(|number| (letter_id(number), Requeue::Now))
+            .into();
 
         let objection = queues.objection(letter_id(4), &batch).unwrap();
-        assert!(objection.message.contains(&letter_id(2).to_string()), "{}", objection.message);
+        assert!(
+            objection.message.contains(&letter_id(2).to_string()),
+            "{}",
+            objection.message
+        );
     }
 
     #[test]
     fn versions_and_commit_sequences_outrank_ids() {
-        let stored = |number, version| StreamLetter { version: Some(version), ..letter(number) };
-        assert_eq!(waits_for([stored(1, 8), stored(2, 7)], 1, Requeue::Now), Some(letter_id(2)));
+        let stored = |number, version| StreamLetter {
+            version: Some(version),
+            ..letter(number)
+        };
+        assert_eq!(
+            waits_for([stored(1, 8), stored(2, 7)], 1, Requeue::Now),
+            Some(letter_id(2))
+        );
 
-        assert_eq!(waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, Requeue::Now), Some(letter_id(2)));
+        assert_eq!(
+            waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, Requeue::Now),
+            Some(letter_id(2))
+        );
 
         let sent = |number, sequence| StreamLetter {
             origin: Some(("a".to_owned(), sequence)),
             ..received(number, true)
         };
-        assert_eq!(waits_for([sent(1, 8), sent(2, 7)], 1, Requeue::Now), Some(letter_id(2)));
+        assert_eq!(
+            waits_for([sent(1, 8), sent(2, 7)], 1, Requeue::Now),
+            Some(letter_id(2))
+        );
     }
 
     #[test]
     fn a_random_id_is_no_evidence() {
-        let random = StreamLetter { ordering_id: Uuid::from_u128(1), ..letter(1) };
+        let random = StreamLetter {
+            ordering_id: Uuid::from_u128(1),
+            ..letter(1)
+        };
         assert_eq!(waits_for([random, letter(2)], 2, Requeue::Now), None);
     }
 
     #[test]
     fn received_commands_have_no_order() {
-        assert_eq!(waits_for([received(1, false), received(2, true)], 2, Requeue::Now), None);
-        assert_eq!(waits_for([received(1, true), received(2, false)], 2, Requeue::Now), None);
-        assert_eq!(waits_for([received(1, true), received(2, true)], 2, Requeue::Now), Some(letter_id(1)));
+        assert_eq!(
+            waits_for([received(1, false), received(2, true)], 2, Requeue::Now),
+            None
+        );
+        assert_eq!(
+            waits_for([received(1, true), received(2, false)], 2, Requeue::Now),
+            None
+        );
+        assert_eq!(
+            waits_for([received(1, true), received(2, true)], 2, Requeue::Now),
+            Some(letter_id(1))
+        );
     }
 
     /// The first message of the stream, which was also dead-lettered first.
     fn oldest() -> StreamLetter {
-        StreamLetter { dead_lettered_at: Instant::NegInfinity, ..letter(1) }
+        StreamLetter {
+            dead_lettered_at: Instant::NegInfinity,
+            ..letter(1)
+        }
     }
 
     #[test]
@@ -277,14 +356,23 @@ mod tests {
         };
 
         assert!(may_follow(oldest(), [Requeue::AtNextScan; 2]));
-        assert!(!may_follow(letter(1), [Requeue::AtNextScan; 2]), "they died at the same time");
+        assert!(
+            !may_follow(letter(1), [Requeue::AtNextScan; 2]),
+            "they died at the same time"
+        );
         assert!(!may_follow(oldest(), [Requeue::AtNextScan, Requeue::Now]));
         assert!(!may_follow(oldest(), [Requeue::AtRandom; 2]));
     }
 
     #[test]
     fn the_service_keeps_the_order_of_what_it_is_about_to_recover() {
-        let letters = [StreamLetter { is_being_recovered: true, ..oldest() }, letter(2)];
+        let letters = [
+            StreamLetter {
+                is_being_recovered: true,
+                ..oldest()
+            },
+            letter(2),
+        ];
 
         assert_eq!(waits_for(letters.clone(), 2, Requeue::AtNextScan), None);
         assert_eq!(waits_for(letters, 2, Requeue::Now), Some(letter_id(1)));

@@ -105,7 +105,10 @@ pub struct BeforeImage {
 
 impl BeforeImage {
     pub fn place(self) -> Option<FormerPlace> {
-        Some(FormerPlace { at: self.created_at?, position: self.position })
+        Some(FormerPlace {
+            at: self.created_at?,
+            position: self.position,
+        })
     }
 }
 

@@ -57,7 +57,11 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
     }
     found.extend(owner(facts, rules));
     found.extend(guarantees(facts, restoration, rules));
-    found.extend(rerun::out_of_order(facts.ran.0, &facts.ran.1, Route::Replay));
+    found.extend(rerun::out_of_order(
+        facts.ran.0,
+        &facts.ran.1,
+        Route::Replay,
+    ));
     found
 }
 
@@ -67,21 +71,33 @@ fn identity(facts: &Facts) -> Vec<Objection> {
     let letter = &choice.chosen.letter;
     let mut found = Vec::new();
     if let Some(other) = facts.twice {
-        found.push(Objection::new("twice", format!("{other} was also selected and is the same message")));
+        found.push(Objection::new(
+            "twice",
+            format!("{other} was also selected and is the same message"),
+        ));
     }
     if let Some(newer) = choice.newer
         && unrecovered(letter)
     {
-        let message = format!("the message failed again later; replay its newer dead letter, {newer}");
+        let message =
+            format!("the message failed again later; replay its newer dead letter, {newer}");
         found.push(Objection::new("newer-incarnation", message));
     }
     if !choice.others.is_empty() && unrecovered(letter) {
-        let others: Vec<String> = choice.others.iter().map(|other| named(&other.letter)).collect();
+        let others: Vec<String> = choice
+            .others
+            .iter()
+            .map(|other| named(&other.letter))
+            .collect();
         let message = format!(
             "the message has other open dead letters, from which the service could run it again: {}",
             others.join(", ")
         );
-        found.push(Objection::unless("--supersede-older", "older-incarnations", message));
+        found.push(Objection::unless(
+            "--supersede-older",
+            "older-incarnations",
+            message,
+        ));
     }
     found
 }
@@ -90,7 +106,10 @@ fn identity(facts: &Facts) -> Vec<Objection> {
 fn named(letter: &DeadLetter) -> String {
     let known = SourceTable::from_wh_name(&letter.source_table);
     let table = known.map_or(letter.source_table.as_str(), |table| table.name());
-    format!("{} ({table}, {})", letter.dead_letter_id, letter.recovery_status)
+    format!(
+        "{} ({table}, {})",
+        letter.dead_letter_id, letter.recovery_status
+    )
 }
 
 /// Objections from the dead letter's own state.
@@ -98,8 +117,9 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let letter = &facts.choice.chosen.letter;
     let where_to = facts.table.map_or("work table", WorkTable::name);
     if !unrecovered(letter) {
-        let when =
-            letter.recovered_at.map_or_else(|| "before".to_owned(), |at| format!("at {}", at.rfc3339()));
+        let when = letter
+            .recovered_at
+            .map_or_else(|| "before".to_owned(), |at| format!("at {}", at.rfc3339()));
         let became = if facts.details.refused_row_remains {
             "its stream then refused the event, which never ran".to_owned()
         } else if facts.details.present {
@@ -107,7 +127,10 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         } else {
             format!("the message is no longer in the {where_to}, so it was processed or deleted")
         };
-        return vec![Objection::new("recovered", format!("it was recovered {when}; {became}"))];
+        return vec![Objection::new(
+            "recovered",
+            format!("it was recovered {when}; {became}"),
+        )];
     }
     if let Some(newer) = recovered_instead(facts, rules) {
         return vec![Objection::new(
@@ -116,16 +139,32 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         )];
     }
     if rules.skip_held
-        && let Some(keeper) = facts.details.held.as_ref().filter(|keeper| !keeper.promoted)
+        && let Some(keeper) = facts
+            .details
+            .held
+            .as_ref()
+            .filter(|keeper| !keeper.promoted)
     {
-        return vec![Objection::unless("--override-disposition", "held", keeper.sentence.clone())];
+        return vec![Objection::unless(
+            "--override-disposition",
+            "held",
+            keeper.sentence.clone(),
+        )];
     }
     match (letter.recovery_status, letter.disposition) {
         (RecoveryStatus::GIVEN_UP, _) => {
-            vec![Objection::unless("--override-disposition", "given-up", "it was given up")]
+            vec![Objection::unless(
+                "--override-disposition",
+                "given-up",
+                "it was given up",
+            )]
         }
         (_, Disposition::MARK_PERMANENTLY_FAILED) => {
-            vec![Objection::unless("--override-disposition", "given-up", "it was given up by an operator")]
+            vec![Objection::unless(
+                "--override-disposition",
+                "given-up",
+                "it was given up by an operator",
+            )]
         }
         // A message that still waits, or has run, gets a separate objection.
         (RecoveryStatus::RECOVERING, _) if rules.follows_message => Vec::new(),
@@ -138,7 +177,10 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         )],
         (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => Vec::new(),
         (status, _) => {
-            vec![Objection::new("unknown-status", format!("unknown recovery status {status}"))]
+            vec![Objection::new(
+                "unknown-status",
+                format!("unknown recovery status {status}"),
+            )]
         }
     }
 }
@@ -167,7 +209,10 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 /// letter once its tries are used up (facts §7).
 fn was_requeued(facts: &Facts) -> bool {
     let (choice, details) = (&facts.choice, &facts.details);
-    details.tried && may_have_run(facts) && choice.newer.is_none() && choice.recovered_since.is_none()
+    details.tried
+        && may_have_run(facts)
+        && choice.newer.is_none()
+        && choice.recovered_since.is_none()
 }
 
 /// Whether the message has left its work table, and the service has no evidence that it never ran.
@@ -187,8 +232,10 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     let letter = &facts.choice.chosen.letter;
     let details = &facts.details;
     let Some(table) = facts.table else {
-        let message =
-            format!("it can't be replayed because its source table '{}' is unknown", letter.source_table);
+        let message = format!(
+            "it can't be replayed because its source table '{}' is unknown",
+            letter.source_table
+        );
         return vec![Objection::new("unknown-table", message)];
     };
     let mut found = Vec::new();
@@ -205,23 +252,36 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         && restoration.lost.contains(&"is_event")
     {
         let (why, remedy) = match policy(reason).max_attempts {
-            0 => (format!("the service never retries {reason} failures"), "replay it"),
-            _ => ("no instance of the service is running".to_owned(), "start an instance, or replay it"),
+            0 => (
+                format!("the service never retries {reason} failures"),
+                "replay it",
+            ),
+            _ => (
+                "no instance of the service is running".to_owned(),
+                "start an instance, or replay it",
+            ),
         };
         let message = format!(
             "can't tell whether the message is an event, and {why}; {remedy} when the inbox contains another message of this type"
         );
         found.push(Objection::new("service-only", message));
     } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
-        let message = "its event is not in the event store, and this version of the service would not add it";
+        let message =
+            "its event is not in the event store, and this version of the service would not add it";
         found.push(Objection::new("never-stored", message));
     }
     if let Some(column) = &details.too_long {
-        found.push(Objection::new("too-long", format!("its {column} is too long for the {table}")));
+        found.push(Objection::new(
+            "too-long",
+            format!("its {column} is too long for the {table}"),
+        ));
     }
     if table == WorkTable::Perspective {
         if facts.stream_id.is_none() {
-            found.push(Objection::new("no-stream", "it has no stream, and a projection needs one"));
+            found.push(Objection::new(
+                "no-stream",
+                "it has no stream, and a projection needs one",
+            ));
         }
         if let Some(holder) = details.unique_holder {
             let message = format!("its projection already has this event as work row {holder}");
@@ -249,19 +309,26 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
 /// Objects if the chosen dead letter, or another that the replay would give up, may belong to another service.
 fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let candidates = std::iter::once(&facts.choice.chosen).chain(&facts.choice.others);
-    candidates.filter_map(|candidate| not_ours(candidate, rules.several_services)).take(1).collect()
+    candidates
+        .filter_map(|candidate| not_ours(candidate, rules.several_services))
+        .take(1)
+        .collect()
 }
 
 /// Objects to running or settling a dead letter that belongs to another service, or may if there are several.
 pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objection> {
     match candidate.owner {
         Owner::Own => None,
-        Owner::Foreign => {
-            Some(Objection::new("foreign", format!("it belongs to another service: {}", candidate.evidence)))
-        }
+        Owner::Foreign => Some(Objection::new(
+            "foreign",
+            format!("it belongs to another service: {}", candidate.evidence),
+        )),
         Owner::Unknown => several_services.then(|| {
             let id = candidate.letter.dead_letter_id;
-            let message = format!("dead letter {id} may belong to another service: {}", candidate.evidence);
+            let message = format!(
+                "dead letter {id} may belong to another service: {}",
+                candidate.evidence
+            );
             Objection::unless(ASSUME_OWN, "owner-unknown", message)
         }),
     }
@@ -271,8 +338,13 @@ pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objecti
 fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
     let mut found = Vec::new();
     if let Some(schedule) = &facts.details.at_most_once {
-        let message = format!("it is a scheduled message that must run only once (schedule {schedule})");
-        found.push(Objection::unless("--break-at-most-once", "at-most-once", message));
+        let message =
+            format!("it is a scheduled message that must run only once (schedule {schedule})");
+        found.push(Objection::unless(
+            "--break-at-most-once",
+            "at-most-once",
+            message,
+        ));
     }
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
@@ -296,16 +368,23 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     }
     for name in restoration.truly_lost() {
         let (code, message) = match name {
-            "scope" => ("scope-lost", "its tenant scope is lost, so it would run without a tenant"),
-            "is_event" => {
-                ("kind-lost", "can't tell whether it is an event, so it would be handled as a command")
-            }
+            "scope" => (
+                "scope-lost",
+                "its tenant scope is lost, so it would run without a tenant",
+            ),
+            "is_event" => (
+                "kind-lost",
+                "can't tell whether it is an event, so it would be handled as a command",
+            ),
             EVENT_FLAGS => (
                 "flags-lost",
                 "can't tell whether the event is ephemeral or collective, so it would be stored permanently as an \
                  ordinary event",
             ),
-            _ => ("lossy", "one of its original column values can't be restored"),
+            _ => (
+                "lossy",
+                "one of its original column values can't be restored",
+            ),
         };
         found.push(Objection::unless("--allow-lossy", code, message));
     }
@@ -314,9 +393,16 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
 
 /// Objects if the message can only go behind later messages that are still waiting.
 pub fn overtaken(place: Place) -> Option<Objection> {
-    let message = format!("newer messages are waiting, and it would be placed {}", place.phrase());
+    let message = format!(
+        "newer messages are waiting, and it would be placed {}",
+        place.phrase()
+    );
     match place {
-        Place::Tail(_, Tail::NoGap) => Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)),
+        Place::Tail(_, Tail::NoGap) => Some(Objection::unless(
+            ALLOW_OUT_OF_ORDER,
+            "out-of-order",
+            message,
+        )),
         _ => None,
     }
 }
@@ -327,7 +413,8 @@ pub fn overtaken(place: Place) -> Option<Objection> {
 /// requeues it, because the others will have run by its next scan.
 pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
     let is_overtaken = later.waits_unsequenced || later.waits && handed_over;
-    let message = "newer events of its stream are waiting in the inbox, and it would be stored after them";
+    let message =
+        "newer events of its stream are waiting in the inbox, and it would be stored after them";
     is_overtaken.then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
 }
 
@@ -339,21 +426,36 @@ fn former_delay(details: &Details, rules: Rules) -> Option<String> {
         Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
         _ => return None,
     };
-    Some(format!("{what} before it failed; after a replay it can run immediately"))
+    Some(format!(
+        "{what} before it failed; after a replay it can run immediately"
+    ))
 }
 
 /// Warnings to show before the replay.
 pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
     let details = &facts.details;
     let deliberate_hold = details.held.iter().filter(|keeper| !keeper.imported);
-    let mut sentences: Vec<String> = deliberate_hold.map(|keeper| keeper.sentence.clone()).collect();
+    let mut sentences: Vec<String> = deliberate_hold
+        .map(|keeper| keeper.sentence.clone())
+        .collect();
     let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
     if is_kind_assumed {
-        let kind = if facts.habits.is_event == Some(true) { "an event" } else { "a command" };
-        sentences.push(format!("assuming that it is {kind}, like other messages of its type"));
+        let kind = if facts.habits.is_event == Some(true) {
+            "an event"
+        } else {
+            "a command"
+        };
+        sentences.push(format!(
+            "assuming that it is {kind}, like other messages of its type"
+        ));
     }
     if !facts.choice.given_up.is_empty() {
-        let others: Vec<String> = facts.choice.given_up.iter().map(|letter| named(letter)).collect();
+        let others: Vec<String> = facts
+            .choice
+            .given_up
+            .iter()
+            .map(|letter| named(letter))
+            .collect();
         sentences.push(format!(
             "the message's other dead letters are closed and will stay closed: {}",
             others.join(", ")
@@ -365,7 +467,9 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         sentences.push(format!("it will be placed {}", facts.place.phrase()));
     }
     sentences.extend(former_delay(details, rules));
-    if facts.table == Some(WorkTable::Outbox) && facts.choice.chosen.letter.source_id.get_version_num() != 7 {
+    if facts.table == Some(WorkTable::Outbox)
+        && facts.choice.chosen.letter.source_id.get_version_num() != 7
+    {
         let edit = command!("dlq edit {}", facts.choice.chosen.letter.dead_letter_id);
         sentences.push(format!(
             "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
@@ -397,9 +501,12 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         _ => {}
     }
     if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
-        sentences.push("its dead letter has no body, so the body comes from the event store".to_owned());
+        sentences
+            .push("its dead letter has no body, so the body comes from the event store".to_owned());
     }
-    if let Some(count) = details.observations.filter(|&count| count >= MANY_OBSERVATIONS)
+    if let Some(count) = details
+        .observations
+        .filter(|&count| count >= MANY_OBSERVATIONS)
         && !rules.reset_observations
     {
         sentences.push(format!(
@@ -418,10 +525,13 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         && details.event.is_none()
         && facts.stream_id.is_some()
     {
-        sentences.push("the service will add its event to the event store, which can't be undone".to_owned());
+        sentences.push(
+            "the service will add its event to the event store, which can't be undone".to_owned(),
+        );
     }
     if restoration.inferred.contains(&"flags") && !is_kind_assumed {
-        sentences.push("assuming that it has the same flags as other events of its type".to_owned());
+        sentences
+            .push("assuming that it has the same flags as other events of its type".to_owned());
     }
     sentences
 }

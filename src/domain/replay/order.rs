@@ -76,23 +76,37 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
                 LaterRan::Yes,
                 "a newer event of the stream is in the event store, and this one would be stored after it",
             ),
-            Some(_) => (LaterRan::No, "no newer event of the stream is in the event store"),
-            None => (LaterRan::Unordered, "the inbox doesn't wait for missing rows"),
+            Some(_) => (
+                LaterRan::No,
+                "no newer event of the stream is in the event store",
+            ),
+            None => (
+                LaterRan::Unordered,
+                "the inbox doesn't wait for missing rows",
+            ),
         },
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
-        _ if later.leased => (LaterRan::Yes, "a live instance is working on a newer row in the stream"),
+        _ if later.leased => (
+            LaterRan::Yes,
+            "a live instance is working on a newer row in the stream",
+        ),
         (WorkTable::Perspective, _) => match later.cursor {
             Cursor::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
             Cursor::On => (LaterRan::No, "the projection's cursor is at its event"),
             Cursor::Before => (LaterRan::No, "the projection's cursor is before its event"),
-            Cursor::Missing => (LaterRan::Unknown, "the projection has no cursor on this stream"),
+            Cursor::Missing => (
+                LaterRan::Unknown,
+                "the projection has no cursor on this stream",
+            ),
         },
-        (WorkTable::Outbox, Some(_)) if later.version_gone => {
-            (LaterRan::Yes, "the event store has a newer version that is no longer waiting")
-        }
-        (WorkTable::Outbox, _) if later.follower_ran => {
-            (LaterRan::Yes, "a message that was queued behind it at promotion has since left the outbox")
-        }
+        (WorkTable::Outbox, Some(_)) if later.version_gone => (
+            LaterRan::Yes,
+            "the event store has a newer version that is no longer waiting",
+        ),
+        (WorkTable::Outbox, _) if later.follower_ran => (
+            LaterRan::Yes,
+            "a message that was queued behind it at promotion has since left the outbox",
+        ),
         (WorkTable::Outbox, _) if later.held => (
             LaterRan::Unknown,
             "a newer row may have run, because it is leased by an instance that may no longer be live",
@@ -115,9 +129,10 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
             LaterRan::Unknown,
             "newer rows are waiting, but others may have run: processed rows are deleted, and its event is not in the event store",
         ),
-        (WorkTable::Outbox, None) => {
-            (LaterRan::Unknown, "processed rows are deleted, and its event is not in the event store")
-        }
+        (WorkTable::Outbox, None) => (
+            LaterRan::Unknown,
+            "processed rows are deleted, and its event is not in the event store",
+        ),
     };
     (ran, evidence.to_owned())
 }
@@ -128,22 +143,70 @@ mod tests {
 
     #[test]
     fn the_event_store_tells_about_the_outbox() {
-        let later = LaterMessages { version: Some(3), ..LaterMessages::default() };
+        let later = LaterMessages {
+            version: Some(3),
+            ..LaterMessages::default()
+        };
         let outbox = |later: LaterMessages| ran(WorkTable::Outbox, true, &later).0;
         assert_eq!(outbox(later), LaterRan::No);
-        assert_eq!(outbox(LaterMessages { version_gone: true, ..later }), LaterRan::Yes);
-        assert_eq!(outbox(LaterMessages { leased: true, ..later }), LaterRan::Yes);
-        assert_eq!(outbox(LaterMessages { held: true, ..later }), LaterRan::Unknown);
-        assert_eq!(outbox(LaterMessages { mixed: true, ..later }), LaterRan::Unknown);
-        assert_eq!(outbox(LaterMessages { mixed: true, version_gone: true, ..later }), LaterRan::Yes);
+        assert_eq!(
+            outbox(LaterMessages {
+                version_gone: true,
+                ..later
+            }),
+            LaterRan::Yes
+        );
+        assert_eq!(
+            outbox(LaterMessages {
+                leased: true,
+                ..later
+            }),
+            LaterRan::Yes
+        );
+        assert_eq!(
+            outbox(LaterMessages {
+                held: true,
+                ..later
+            }),
+            LaterRan::Unknown
+        );
+        assert_eq!(
+            outbox(LaterMessages {
+                mixed: true,
+                ..later
+            }),
+            LaterRan::Unknown
+        );
+        assert_eq!(
+            outbox(LaterMessages {
+                mixed: true,
+                version_gone: true,
+                ..later
+            }),
+            LaterRan::Yes
+        );
         assert_eq!(outbox(LaterMessages::default()), LaterRan::Unknown);
-        assert_eq!(outbox(LaterMessages { waits: true, ..LaterMessages::default() }), LaterRan::Unknown);
+        assert_eq!(
+            outbox(LaterMessages {
+                waits: true,
+                ..LaterMessages::default()
+            }),
+            LaterRan::Unknown
+        );
     }
 
     #[test]
     fn the_cursor_tells_about_a_projection() {
         let at = |cursor| {
-            ran(WorkTable::Perspective, true, &LaterMessages { cursor, ..LaterMessages::default() }).0
+            ran(
+                WorkTable::Perspective,
+                true,
+                &LaterMessages {
+                    cursor,
+                    ..LaterMessages::default()
+                },
+            )
+            .0
         };
         assert_eq!(at(Cursor::Past), LaterRan::Yes);
         assert_eq!(at(Cursor::Before), LaterRan::No);
@@ -152,16 +215,37 @@ mod tests {
 
     #[test]
     fn the_event_store_tells_about_a_received_event_that_is_not_stored() {
-        let inbox =
-            |events| ran(WorkTable::Inbox, true, &LaterMessages { events, ..LaterMessages::default() }).0;
+        let inbox = |events| {
+            ran(
+                WorkTable::Inbox,
+                true,
+                &LaterMessages {
+                    events,
+                    ..LaterMessages::default()
+                },
+            )
+            .0
+        };
         assert_eq!(inbox(Some(LaterEvents::default())), LaterRan::No);
-        assert_eq!(inbox(Some(LaterEvents { is_stored: true, ..LaterEvents::default() })), LaterRan::Yes);
+        assert_eq!(
+            inbox(Some(LaterEvents {
+                is_stored: true,
+                ..LaterEvents::default()
+            })),
+            LaterRan::Yes
+        );
     }
 
     #[test]
     fn other_inbox_rows_and_rows_without_a_stream_have_no_order() {
-        let leased = LaterMessages { leased: true, ..LaterMessages::default() };
+        let leased = LaterMessages {
+            leased: true,
+            ..LaterMessages::default()
+        };
         assert_eq!(ran(WorkTable::Inbox, true, &leased).0, LaterRan::Unordered);
-        assert_eq!(ran(WorkTable::Outbox, false, &leased).0, LaterRan::Unordered);
+        assert_eq!(
+            ran(WorkTable::Outbox, false, &leased).0,
+            LaterRan::Unordered
+        );
     }
 }

@@ -43,27 +43,45 @@ impl Evidence {
     pub fn judge(&self, service: &str) -> (Owner, String) {
         match &self.promoted_in {
             Some(promoted) if promoted == service => {
-                return (Owner::Own, "promoted in this service by whizbang".to_owned());
+                return (
+                    Owner::Own,
+                    "promoted in this service by whizbang".to_owned(),
+                );
             }
             Some(promoted) => return (Owner::Foreign, format!("promoted in service '{promoted}'")),
             None => {}
         }
         match &self.mover_in {
-            _ if self.mover_here => return (Owner::Own, "moved by an instance of this service".to_owned()),
-            Some(other) => return (Owner::Foreign, format!("moved by an instance of service '{other}'")),
+            _ if self.mover_here => {
+                return (
+                    Owner::Own,
+                    "moved by an instance of this service".to_owned(),
+                );
+            }
+            Some(other) => {
+                return (
+                    Owner::Foreign,
+                    format!("moved by an instance of service '{other}'"),
+                );
+            }
             None => {}
         }
         let here = self.traces_here.join(", ");
         let there = self.traces_in.join(", ");
         match (self.traces_here.is_empty(), self.traces_in.is_empty()) {
             (false, true) => (Owner::Own, here),
-            (true, false) => (Owner::Foreign, format!("the message is known only to service {there}")),
-            (false, false) => {
-                (Owner::Unknown, format!("{here} here, but the message is also known to service {there}"))
-            }
-            (true, true) => {
-                (Owner::Unknown, "no instance, operation or trace identifies its owner".to_owned())
-            }
+            (true, false) => (
+                Owner::Foreign,
+                format!("the message is known only to service {there}"),
+            ),
+            (false, false) => (
+                Owner::Unknown,
+                format!("{here} here, but the message is also known to service {there}"),
+            ),
+            (true, true) => (
+                Owner::Unknown,
+                "no instance, operation or trace identifies its owner".to_owned(),
+            ),
         }
     }
 }
@@ -78,11 +96,25 @@ mod tests {
 
     #[test]
     fn the_service_that_dead_lettered_a_message_owns_it() {
-        let promoted =
-            |service: &str| Evidence { promoted_in: Some(service.to_owned()), ..Evidence::default() };
+        let promoted = |service: &str| Evidence {
+            promoted_in: Some(service.to_owned()),
+            ..Evidence::default()
+        };
         assert_eq!(owner(&promoted("orders")), Owner::Own);
-        assert_eq!(owner(&Evidence { mover_here: true, ..promoted("billing") }), Owner::Foreign);
-        assert_eq!(owner(&Evidence { mover_here: true, ..Evidence::default() }), Owner::Own);
+        assert_eq!(
+            owner(&Evidence {
+                mover_here: true,
+                ..promoted("billing")
+            }),
+            Owner::Foreign
+        );
+        assert_eq!(
+            owner(&Evidence {
+                mover_here: true,
+                ..Evidence::default()
+            }),
+            Owner::Own
+        );
         let foreign = Evidence {
             mover_in: Some("billing".to_owned()),
             traces_here: vec!["deduplication row"],
@@ -93,10 +125,22 @@ mod tests {
 
     #[test]
     fn traces_decide_only_where_one_service_has_them() {
-        let here = Evidence { traces_here: vec!["event store"], ..Evidence::default() };
+        let here = Evidence {
+            traces_here: vec!["event store"],
+            ..Evidence::default()
+        };
         assert_eq!(owner(&here), Owner::Own);
-        assert_eq!(owner(&Evidence { traces_in: vec!["billing".to_owned()], ..here }), Owner::Unknown);
-        let there = Evidence { traces_in: vec!["billing".to_owned()], ..Evidence::default() };
+        assert_eq!(
+            owner(&Evidence {
+                traces_in: vec!["billing".to_owned()],
+                ..here
+            }),
+            Owner::Unknown
+        );
+        let there = Evidence {
+            traces_in: vec!["billing".to_owned()],
+            ..Evidence::default()
+        };
         assert_eq!(owner(&there), Owner::Foreign);
         assert_eq!(owner(&Evidence::default()), Owner::Unknown);
     }

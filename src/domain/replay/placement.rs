@@ -100,7 +100,9 @@ impl Place {
         match self {
             Self::Alone(_) => "with nothing else waiting in its stream",
             Self::Between(_) => "at its original position among the waiting rows in its stream",
-            Self::Among(_) => "among the rows stored with it, which the service processes in any order",
+            Self::Among(_) => {
+                "among the rows stored with it, which the service processes in any order"
+            }
             Self::Tail(_, Tail::Asked) => "at the end of its stream, as requested",
             Self::Tail(_, Tail::NoOrder) => {
                 "at the end of its stream, because the ids there don't indicate an order"
@@ -140,12 +142,16 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
         let taken = places.iter().filter_map(|(_, position)| *position).max();
         let position = position(waiting, taken);
         let has_positions = waiting.position_before.or(waiting.position_after).is_some();
-        let is_usable =
-            |saved: &FormerPlace| (saved.position.is_some() || !has_positions) && !saved.overtakes(waiting);
+        let is_usable = |saved: &FormerPlace| {
+            (saved.position.is_some() || !has_positions) && !saved.overtakes(waiting)
+        };
         let saved = item.saved.filter(is_usable);
         places.push(match (saved, gap.nearest(wanted), position) {
             _ if at_tail => (Place::Tail(tail, Tail::Asked), None),
-            (Some(saved), ..) => (gap.again(saved.at), saved.position.filter(|_| has_positions)),
+            (Some(saved), ..) => (
+                gap.again(saved.at),
+                saved.position.filter(|_| has_positions),
+            ),
             _ if !ordered => (Place::Tail(tail, Tail::NoOrder), None),
             (None, Some(place), Ok(position)) => (place, position),
             _ => (Place::Tail(tail, Tail::NoGap), None),
@@ -158,10 +164,19 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
 ///
 /// `taken` is the highest position given to an earlier message.
 fn position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tail> {
-    let Some(next) = waiting.position_after else { return Ok(None) };
+    let Some(next) = waiting.position_after else {
+        return Ok(None);
+    };
     let own = next.saturating_sub(1).saturating_sub(waiting.dead_after);
-    let position = waiting.position_before.max(taken).map_or(own, |before| own.max(before.saturating_add(1)));
-    if position < next { Ok(Some(position)) } else { Err(Tail::NoGap) }
+    let position = waiting
+        .position_before
+        .max(taken)
+        .map_or(own, |before| own.max(before.saturating_add(1)));
+    if position < next {
+        Ok(Some(position))
+    } else {
+        Err(Tail::NoGap)
+    }
 }
 
 /// The time between two neighbours.
@@ -179,7 +194,11 @@ impl Gap {
     /// Puts the message back at its former time.
     fn again(self, at: Instant) -> Place {
         let shares = Some(at) == self.after || Some(at) == self.before;
-        if shares && !self.ties_by_id { Place::Among(at) } else { Place::Between(at) }
+        if shares && !self.ties_by_id {
+            Place::Among(at)
+        } else {
+            Place::Between(at)
+        }
     }
 
     /// Finds the microsecond in the gap that is nearest to `wanted`.
@@ -192,7 +211,9 @@ impl Gap {
             return None;
         }
         let first = self.after.map_or(Instant::NegInfinity, next);
-        let last = self.before.map_or(Instant::Infinity, |end| earlier(end, 1 + self.followers));
+        let last = self
+            .before
+            .map_or(Instant::Infinity, |end| earlier(end, 1 + self.followers));
         let shares = Some(wanted) == self.after || Some(wanted) == self.before;
         if self.ties_by_id && (shares || first > last) {
             let after = self.after.unwrap_or(Instant::NegInfinity);
@@ -224,7 +245,8 @@ fn earlier(time: Instant, micros: usize) -> Instant {
         Instant::NegInfinity => Instant::NegInfinity,
         Instant::Infinity if micros > 0 => Instant::from_pg_micros(i64::MAX - 1),
         time => Instant::from_pg_micros(
-            time.to_pg_micros().saturating_sub(i64::try_from(micros).unwrap_or(i64::MAX)),
+            time.to_pg_micros()
+                .saturating_sub(i64::try_from(micros).unwrap_or(i64::MAX)),
         ),
     }
 }
@@ -245,7 +267,11 @@ mod tests {
     /// Waiting rows as (id, time), seen from `message`.
     fn neighbours(message: Uuid, waiting: &[(Uuid, Instant)]) -> Neighbours {
         let times = |keep: &dyn Fn(Uuid) -> bool| -> Vec<Instant> {
-            waiting.iter().filter(|(id, _)| keep(*id)).map(|(_, time)| *time).collect()
+            waiting
+                .iter()
+                .filter(|(id, _)| keep(*id))
+                .map(|(_, time)| *time)
+                .collect()
         };
         Neighbours {
             latest_before: times(&|id| id < message).into_iter().max(),
@@ -276,35 +302,73 @@ mod tests {
     #[test]
     fn a_waiting_predecessor_is_never_jumped() {
         // The neighbour was stored after the message, although its id is smaller.
-        assert_eq!(one(id(5), Some(5), &[(id(1), at(10))]), Place::Between(at(11)));
-        assert_eq!(one(id(5), Some(95), &[(id(9), at(90))]), Place::Between(at(89)));
+        assert_eq!(
+            one(id(5), Some(5), &[(id(1), at(10))]),
+            Place::Between(at(11))
+        );
+        assert_eq!(
+            one(id(5), Some(95), &[(id(9), at(90))]),
+            Place::Between(at(89))
+        );
     }
 
     #[test]
     fn without_a_gap_or_an_order_it_goes_to_the_tail() {
         let tight = [(id(1), at(10)), (id(9), at(11))];
-        assert_eq!(one(id(5), Some(10), &tight), Place::Tail(at(1_000_000), Tail::NoGap));
+        assert_eq!(
+            one(id(5), Some(10), &tight),
+            Place::Tail(at(1_000_000), Tail::NoGap)
+        );
         let crossed = [(id(1), at(2_000_000)), (id(9), at(11))];
-        assert_eq!(one(id(5), Some(10), &crossed), Place::Tail(at(2_000_001), Tail::NoGap));
+        assert_eq!(
+            one(id(5), Some(10), &crossed),
+            Place::Tail(at(2_000_001), Tail::NoGap)
+        );
         let random = Uuid::from_u128(0x1234_5678_1234_4321_8123_1234_5678_9abc);
-        assert_eq!(one(random, Some(5), &[(id(1), at(10))]), Place::Tail(at(1_000_000), Tail::NoOrder));
-        assert_eq!(one(id(5), Some(5), &[(random, at(10))]), Place::Tail(at(1_000_000), Tail::NoOrder));
+        assert_eq!(
+            one(random, Some(5), &[(id(1), at(10))]),
+            Place::Tail(at(1_000_000), Tail::NoOrder)
+        );
+        assert_eq!(
+            one(id(5), Some(5), &[(random, at(10))]),
+            Place::Tail(at(1_000_000), Tail::NoOrder)
+        );
     }
 
     #[test]
     fn neighbours_with_infinite_times_are_handled() {
-        assert!(matches!(one(id(5), Some(5), &[(id(1), Instant::Infinity)]), Place::Tail(_, Tail::NoGap)));
-        assert!(matches!(one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]), Place::Tail(_, Tail::NoGap)));
-        assert_eq!(one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]), Place::Between(at(5)));
+        assert!(matches!(
+            one(id(5), Some(5), &[(id(1), Instant::Infinity)]),
+            Place::Tail(_, Tail::NoGap)
+        ));
+        assert!(matches!(
+            one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]),
+            Place::Tail(_, Tail::NoGap)
+        ));
+        assert_eq!(
+            one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]),
+            Place::Between(at(5))
+        );
     }
 
     #[test]
     fn a_message_joins_neighbours_that_share_a_time() {
         let batch = [(id(1), at(10)), (id(9), at(10))];
         assert_eq!(one(id(5), Some(10), &batch), Place::Among(at(10)));
-        let by_id = Neighbours { ties_by_id: true, ..neighbours(id(5), &batch) };
-        let item = Unplaced { message_id: id(5), saved: None, original: Some(at(10)), neighbours: by_id };
-        assert_eq!(place(&[item], at(1_000_000), false), [(Place::Between(at(10)), None)]);
+        let by_id = Neighbours {
+            ties_by_id: true,
+            ..neighbours(id(5), &batch)
+        };
+        let item = Unplaced {
+            message_id: id(5),
+            saved: None,
+            original: Some(at(10)),
+            neighbours: by_id,
+        };
+        assert_eq!(
+            place(&[item], at(1_000_000), false),
+            [(Place::Between(at(10)), None)]
+        );
     }
 
     #[test]
@@ -330,7 +394,10 @@ mod tests {
         };
         let between = (Place::Between(at(50)), Some(6));
         assert_eq!(placed(Some(3), Some(7), &[5]), [between]);
-        assert_eq!(placed(Some(3), Some(7), &[4, 5]), [(Place::Between(at(50)), Some(5)), between]);
+        assert_eq!(
+            placed(Some(3), Some(7), &[4, 5]),
+            [(Place::Between(at(50)), Some(5)), between]
+        );
         assert_eq!(placed(None, None, &[5]), [(Place::Between(at(50)), None)]);
         let tail = (Place::Tail(at(1_000_000), Tail::NoGap), None);
         assert_eq!(
@@ -342,18 +409,41 @@ mod tests {
 
     #[test]
     fn a_recorded_place_wins_over_the_ids() {
-        let row = |time, position| Some(FormerPlace { at: at(time), position });
+        let row = |time, position| {
+            Some(FormerPlace {
+                at: at(time),
+                position,
+            })
+        };
         let placed = |saved, neighbours| {
-            place(&[Unplaced { message_id: id(5), saved, original: None, neighbours }], at(1_000_000), false)
-                [0]
+            place(
+                &[Unplaced {
+                    message_id: id(5),
+                    saved,
+                    original: None,
+                    neighbours,
+                }],
+                at(1_000_000),
+                false,
+            )[0]
         };
         let waiting = neighbours(id(5), &[(id(1), at(10)), (id(9), at(90))]);
         assert_eq!(placed(row(5, None), waiting), (Place::Between(at(5)), None));
         assert_eq!(placed(row(10, None), waiting), (Place::Among(at(10)), None));
-        let numbered = Neighbours { position_before: Some(3), position_after: Some(7), ..waiting };
-        assert_eq!(placed(row(5, Some(2)), numbered), (Place::Between(at(5)), Some(2)));
+        let numbered = Neighbours {
+            position_before: Some(3),
+            position_after: Some(7),
+            ..waiting
+        };
+        assert_eq!(
+            placed(row(5, Some(2)), numbered),
+            (Place::Between(at(5)), Some(2))
+        );
         // Its predecessor has been requeued with a new position since.
-        assert_eq!(placed(row(50, Some(2)), numbered), (Place::Between(at(89)), Some(6)));
+        assert_eq!(
+            placed(row(50, Some(2)), numbered),
+            (Place::Between(at(89)), Some(6))
+        );
         // Recorded before the schema stored positions.
         assert_eq!(placed(row(5, None), numbered).1, Some(6));
     }

@@ -23,7 +23,10 @@ pub const NEW: [&str; 4] = ["status", "created_at", "flags", "priority"];
 impl Restoration {
     /// The service derives every column from the message and its type.
     pub fn by_service() -> Self {
-        Self { source: "service", ..Self::default() }
+        Self {
+            source: "service",
+            ..Self::default()
+        }
     }
 
     /// The columns whose values cannot be recovered, which may change how the message is handled.
@@ -38,7 +41,11 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     let mut lost = Vec::new();
     let mut inferred = Vec::new();
     if details.before.is_some() {
-        return Restoration { source: "before-image", inferred, lost };
+        return Restoration {
+            source: "before-image",
+            inferred,
+            lost,
+        };
     }
     let saved = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
@@ -48,7 +55,11 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     }
     if facts.table == Some(WorkTable::Perspective) {
         lost.extend(["status", "created_at"]);
-        return Restoration { source: "dead-letter", inferred, lost };
+        return Restoration {
+            source: "dead-letter",
+            inferred,
+            lost,
+        };
     }
     let event = details.event;
     if event.is_none() && !saved_or_in_hops {
@@ -57,7 +68,11 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
 
     // An outbox message that is an event is in the event store of its own service.
     let is_unstored = !saved && event.is_none() && facts.table == Some(WorkTable::Inbox);
-    let is_event = if facts.evidence.is_event { Some(true) } else { facts.habits.is_event };
+    let is_event = if facts.evidence.is_event {
+        Some(true)
+    } else {
+        facts.habits.is_event
+    };
     let will_be_stored =
         is_unstored && is_event == Some(true) && facts.stream_id.is_some() && has_column("flags");
     if will_be_stored && facts.habits.flags.is_some() {
@@ -80,7 +95,11 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
         lost.push("created_at");
     }
     Restoration {
-        source: if event.is_some() && !saved { "event-store" } else { "dead-letter" },
+        source: if event.is_some() && !saved {
+            "event-store"
+        } else {
+            "dead-letter"
+        },
         inferred,
         lost,
     }

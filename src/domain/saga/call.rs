@@ -60,13 +60,22 @@ pub fn arguments(
     if saga_id.starts_with('-') && command.iter().any(|argument| argument.starts_with(SAGA_ID)) {
         return Err(InvalidArgument::Option);
     }
-    Ok(command.iter().map(|argument| fill(argument, &[&[(SAGA_ID, saga_id)], places].concat())).collect())
+    Ok(command
+        .iter()
+        .map(|argument| fill(argument, &[&[(SAGA_ID, saga_id)], places].concat()))
+        .collect())
 }
 
 /// Replaces the placeholders. Inserted values are not scanned again, because they may look like placeholders.
 fn fill(argument: &str, places: &[(&str, &str)]) -> String {
-    let Some(((place, value), others)) = places.split_first() else { return argument.to_owned() };
-    argument.split(place).map(|piece| fill(piece, others)).collect::<Vec<_>>().join(value)
+    let Some(((place, value), others)) = places.split_first() else {
+        return argument.to_owned();
+    };
+    argument
+        .split(place)
+        .map(|piece| fill(piece, others))
+        .collect::<Vec<_>>()
+        .join(value)
 }
 
 /// What a participant says of a saga's effect.
@@ -106,7 +115,9 @@ impl Answer {
     pub fn of(durable: Option<bool>, unique: Option<bool>) -> Self {
         match (durable, unique) {
             (Some(true), Some(false)) => Self::Repeated,
-            (Some(true), unique) => Self::Durable { unique: unique.is_some() },
+            (Some(true), unique) => Self::Durable {
+                unique: unique.is_some(),
+            },
             (Some(false), _) => Self::NotDurable,
             (None, _) => Self::Unknown("the participant doesn't know the outcome".to_owned()),
         }
@@ -151,7 +162,10 @@ mod tests {
     fn only_a_plain_yes_or_no_is_an_answer() {
         for (text, expected) in [
             (r#"{"durable": true}"#, "durable"),
-            (r#"{"durable": true, "unique": true, "captures": 1}"#, "durable"),
+            (
+                r#"{"durable": true, "unique": true, "captures": 1}"#,
+                "durable",
+            ),
             (r#"{"durable": false}"#, "not-durable"),
             (r#"{"durable": null}"#, "unknown"),
             (r#"{"durable": true, "unique": false}"#, "repeated"),
@@ -171,10 +185,16 @@ mod tests {
     fn an_id_is_an_argument_and_never_more() {
         let command = ["probe", "--saga={saga_id}", "{saga_id}"].map(str::to_owned);
         let with = |id: &str| arguments(&command, id, &[]);
-        assert_eq!(with("a b; $(c)").unwrap(), ["probe", "--saga=a b; $(c)", "a b; $(c)"]);
+        assert_eq!(
+            with("a b; $(c)").unwrap(),
+            ["probe", "--saga=a b; $(c)", "a b; $(c)"]
+        );
         assert_eq!(with("--delete"), Err(InvalidArgument::Option));
         assert_eq!(with("a\0b"), Err(InvalidArgument::Nul));
-        assert_eq!(arguments(&command[..2], "--delete", &[]).unwrap(), ["probe", "--saga=--delete"]);
+        assert_eq!(
+            arguments(&command[..2], "--delete", &[]).unwrap(),
+            ["probe", "--saga=--delete"]
+        );
     }
 
     #[test]

@@ -26,7 +26,8 @@ pub struct MessageSagas {
 
 impl MessageSagas {
     pub fn add_to<F>(&self, item: &mut Planned<F>) {
-        item.objections.extend(self.configured.iter().filter_map(MessageSaga::objection));
+        item.objections
+            .extend(self.configured.iter().filter_map(MessageSaga::objection));
         item.warnings.extend(self.warnings.iter().cloned());
     }
 }
@@ -37,11 +38,19 @@ impl MessageSaga {
         let saga = format!("{} {}", self.saga, self.saga_id);
         let closed = |what: &str| {
             let message = format!("its saga ({saga}) {what}");
-            Some(Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-closed", message))
+            Some(Objection::unless(
+                INCLUDE_CLOSED_SAGAS,
+                "saga-closed",
+                message,
+            ))
         };
         let unknown = |why: &str| {
             let message = format!("can't tell whether its saga ({saga}) is closed: {why}");
-            Some(Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-unknown", message))
+            Some(Objection::unless(
+                INCLUDE_CLOSED_SAGAS,
+                "saga-unknown",
+                message,
+            ))
         };
         match &self.standing {
             Ok(Standing::Running) => None,
@@ -50,7 +59,9 @@ impl MessageSaga {
             Ok(standing @ (Standing::Succeeded | Standing::Failed | Standing::Ended)) => {
                 closed(&format!("has ended ({standing})"))
             }
-            Ok(Standing::Unknown) => unknown("neither `state` nor `terminal` says whether it has ended"),
+            Ok(Standing::Unknown) => {
+                unknown("neither `state` nor `terminal` says whether it has ended")
+            }
             Err(why) => unknown(why),
         }
     }
@@ -63,9 +74,17 @@ mod tests {
     #[test]
     fn only_messages_of_running_sagas_need_no_flag() {
         let code = |standing| {
-            let of = MessageSaga { saga: "checkout".to_owned(), saga_id: "7".to_owned(), standing };
+            let of = MessageSaga {
+                saga: "checkout".to_owned(),
+                saga_id: "7".to_owned(),
+                standing,
+            };
             let objection = of.objection();
-            assert!(objection.iter().all(|objection| objection.flag == Some(INCLUDE_CLOSED_SAGAS)));
+            assert!(
+                objection
+                    .iter()
+                    .all(|objection| objection.flag == Some(INCLUDE_CLOSED_SAGAS))
+            );
             objection.map(|objection| objection.code)
         };
         for standing in Standing::ALL {

@@ -95,7 +95,8 @@ impl Ledger {
 
     /// Adds one line of the report.
     pub fn add(&mut self, line: u64, key: &str, amount: Amount, currency: Option<&str>) {
-        let is_total = self.entries > 1 && self.total.is_some_and(|total| total.is_as_much_as(amount));
+        let is_total =
+            self.entries > 1 && self.total.is_some_and(|total| total.is_as_much_as(amount));
         let is_word = !key.contains(|c: char| c.is_ascii_digit());
         self.entries += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
@@ -104,7 +105,10 @@ impl Ledger {
             booked.sum_in.get_or_insert(line);
         }
         booked.captures += u64::from(amount.is_positive());
-        let sum = booked.sums.entry(currency.map(str::to_owned)).or_insert(Some(Amount::ZERO));
+        let sum = booked
+            .sums
+            .entry(currency.map(str::to_owned))
+            .or_insert(Some(Amount::ZERO));
         *sum = sum.and_then(|sum| sum.checked_add(amount));
     }
 
@@ -137,10 +141,17 @@ impl Ledger {
         };
         let agrees = |expected: &Amount| {
             let own = |(currency, sum): (&Option<String>, &Option<Amount>)| {
-                let wanted = if currency_differs(currency, saga) { nothing } else { *expected };
+                let wanted = if currency_differs(currency, saga) {
+                    nothing
+                } else {
+                    *expected
+                };
                 sum.is_some_and(|sum| sum.is_as_much_as(wanted))
             };
-            let there = booked.sums.keys().any(|currency| !currency_differs(currency, saga));
+            let there = booked
+                .sums
+                .keys()
+                .any(|currency| !currency_differs(currency, saga));
             booked.sums.iter().all(own) && (there || expected.is_as_much_as(nothing))
         };
         if expected.iter().any(agrees) {
@@ -158,20 +169,38 @@ impl Ledger {
             _ => Difference::AmountDiffers,
         };
         let expected = money(expected[0], saga.currency.as_deref());
-        Some(SagaDifference { difference, expected, reported: booked.sentence() })
+        Some(SagaDifference {
+            difference,
+            expected,
+            reported: booked.sentence(),
+        })
     }
 
     /// The entries left over after all sagas were compared. Fails if they show that the report itself is at fault.
     pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
-        if let Some((line, key)) = self.booked.iter().find_map(|(key, booked)| Some((booked.sum_in?, key))) {
-            return Err(UnusableReport::Sum { line, key: key.clone() });
+        if let Some((line, key)) = self
+            .booked
+            .iter()
+            .find_map(|(key, booked)| Some((booked.sum_in?, key)))
+        {
+            return Err(UnusableReport::Sum {
+                line,
+                key: key.clone(),
+            });
         }
         if self.taken.is_empty() {
             return Err(UnusableReport::Strange);
         }
         Ok(self.booked.into_iter().map(|(key, booked)| {
             let expected = "no saga".to_owned();
-            (key, SagaDifference { difference: Difference::Orphan, expected, reported: booked.sentence() })
+            (
+                key,
+                SagaDifference {
+                    difference: Difference::Orphan,
+                    expected,
+                    reported: booked.sentence(),
+                },
+            )
         }))
     }
 }
@@ -207,11 +236,17 @@ impl ReportEntry {
 
 /// A currency that is missing on either side counts as equal.
 fn currency_differs(reported: &Option<String>, saga: &Saga) -> bool {
-    reported.as_ref().zip(saga.currency.as_ref()).is_some_and(|(a, b)| !a.eq_ignore_ascii_case(b))
+    reported
+        .as_ref()
+        .zip(saga.currency.as_ref())
+        .is_some_and(|(a, b)| !a.eq_ignore_ascii_case(b))
 }
 
 fn money(amount: Amount, currency: Option<&str>) -> String {
-    currency.map_or_else(|| amount.to_string(), |currency| format!("{amount} {currency}"))
+    currency.map_or_else(
+        || amount.to_string(),
+        |currency| format!("{amount} {currency}"),
+    )
 }
 
 /// Normalizes a key, because a UUID has several spellings.
@@ -242,9 +277,16 @@ mod tests {
     fn difference(saga: &Saga, booked: &[(&str, &str)]) -> Option<Difference> {
         let mut ledger = Ledger::new("captures.csv", AS_OF);
         for (line, (amount, currency)) in (2..).zip(booked) {
-            ledger.add(line, "7", amount.parse().unwrap(), Some(*currency).filter(|text| !text.is_empty()));
+            ledger.add(
+                line,
+                "7",
+                amount.parse().unwrap(),
+                Some(*currency).filter(|text| !text.is_empty()),
+            );
         }
-        let found = ledger.compare(&checkout(), saga).map(|found| found.difference);
+        let found = ledger
+            .compare(&checkout(), saga)
+            .map(|found| found.difference);
         assert_eq!(ledger.orphans().map_or(0, Iterator::count), 0);
         found
     }
@@ -257,12 +299,18 @@ mod tests {
             (&[("12.5", "EUR")][..], None),
             (&[("12.50", "")], None),
             (&[("10", "EUR"), ("2.50", "EUR")], None),
-            (&[("12.50", "EUR"), ("12.50", "EUR"), ("-12.50", "EUR")], None),
+            (
+                &[("12.50", "EUR"), ("12.50", "EUR"), ("-12.50", "EUR")],
+                None,
+            ),
             (&[], Some(Missing)),
             (&[("12.50", "EUR"), ("12.50", "EUR")], Some(Double)),
             (&[("5", "EUR"), ("5", "EUR")], Some(AmountDiffers)),
             (&[("5", "EUR"), ("7.50", "USD")], Some(AmountDiffers)),
-            (&[("12.50", "EUR"), ("12.50", "EUR"), ("-25", "EUR")], Some(AmountDiffers)),
+            (
+                &[("12.50", "EUR"), ("12.50", "EUR"), ("-25", "EUR")],
+                Some(AmountDiffers),
+            ),
             (&[("10", "EUR"), ("10", "EUR")], Some(Double)),
             (&[("12.51", "EUR")], Some(AmountDiffers)),
             (&[("12.50", "USD")], Some(AmountDiffers)),
@@ -276,8 +324,14 @@ mod tests {
     fn a_failed_saga_must_refund_its_captures() {
         let failed = saga("FAILED", "12.50");
         assert_eq!(difference(&failed, &[]), None);
-        assert_eq!(difference(&failed, &[("12.50", "EUR"), ("-12.50", "EUR")]), None);
-        assert_eq!(difference(&failed, &[("12.50", "EUR")]), Some(Difference::AmountDiffers));
+        assert_eq!(
+            difference(&failed, &[("12.50", "EUR"), ("-12.50", "EUR")]),
+            None
+        );
+        assert_eq!(
+            difference(&failed, &[("12.50", "EUR")]),
+            Some(Difference::AmountDiffers)
+        );
     }
 
     #[test]
@@ -285,17 +339,29 @@ mod tests {
         let running = saga("PAID", "12.50");
         assert_eq!(difference(&running, &[]), None);
         assert_eq!(difference(&running, &[("12.50", "EUR")]), None);
-        assert_eq!(difference(&running, &[("12.50", "EUR"), ("12.50", "EUR")]), Some(Difference::Double));
+        assert_eq!(
+            difference(&running, &[("12.50", "EUR"), ("12.50", "EUR")]),
+            Some(Difference::Double)
+        );
     }
 
     #[test]
     fn what_changed_after_the_report_is_not_reported_yet() {
-        let young =
-            Saga { updated_at: Some(AS_OF.saturating_add(Duration::from_secs(1))), ..saga("COMPLETED", "5") };
+        let young = Saga {
+            updated_at: Some(AS_OF.saturating_add(Duration::from_secs(1))),
+            ..saga("COMPLETED", "5")
+        };
         assert_eq!(difference(&young, &[]), Some(Difference::NotYetReported));
         assert_eq!(difference(&young, &[("5", "EUR")]), None);
-        let untimed = Saga { updated_at: None, ..young };
-        assert_eq!(difference(&untimed, &[]), None, "when it came to its end is not known");
+        let untimed = Saga {
+            updated_at: None,
+            ..young
+        };
+        assert_eq!(
+            difference(&untimed, &[]),
+            None,
+            "when it came to its end is not known"
+        );
     }
 
     #[test]
@@ -318,7 +384,8 @@ mod tests {
 
     #[test]
     fn an_entry_without_a_saga_is_an_orphan() {
-        let orphans = orphans(&[("0198C9A4-0000-7000-8000-000000000001", "7.50"), ("8", "5")]).unwrap();
+        let orphans =
+            orphans(&[("0198C9A4-0000-7000-8000-000000000001", "7.50"), ("8", "5")]).unwrap();
         assert_eq!(orphans[0].0, "0198c9a4-0000-7000-8000-000000000001");
         assert_eq!(
             (orphans[0].1.difference, orphans[0].1.reported.as_str()),
@@ -329,12 +396,25 @@ mod tests {
 
     #[test]
     fn a_report_with_a_total_or_about_other_sagas_is_unusable() {
-        for (key, amount) in [("Total", "7.50"), ("Summe EUR", "1"), ("January 2026", "7.5")] {
-            assert_eq!(orphans(&[(key, amount)]), Err(UnusableReport::Sum { line: 4, key: key.to_owned() }));
+        for (key, amount) in [
+            ("Total", "7.50"),
+            ("Summe EUR", "1"),
+            ("January 2026", "7.5"),
+        ] {
+            assert_eq!(
+                orphans(&[(key, amount)]),
+                Err(UnusableReport::Sum {
+                    line: 4,
+                    key: key.to_owned()
+                })
+            );
         }
         let mut ledger = Ledger::new("captures.csv", AS_OF);
         ledger.add(2, "8", "5".parse().unwrap(), None);
         ledger.compare(&checkout(), &saga("COMPLETED", "5"));
-        assert_eq!(ledger.orphans().map(Iterator::count), Err(UnusableReport::Strange));
+        assert_eq!(
+            ledger.orphans().map(Iterator::count),
+            Err(UnusableReport::Strange)
+        );
     }
 }

@@ -41,17 +41,33 @@ impl Definition {
 pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
     // The library has no deadlines, so nothing is missing without one.
     judgement.unknown.retain(|test| *test != Test::Age);
-    let quiet_since = saga.updated_at.map(|at| at.saturating_add(UNWATCHED)).filter(|at| *at < now);
+    let quiet_since = saga
+        .updated_at
+        .map(|at| at.saturating_add(UNWATCHED))
+        .filter(|at| *at < now);
     let (why, since) = match quiet_since {
-        _ if saga.state.as_deref() == Some(ABANDONED) => ("the watchdog abandoned it", saga.updated_at),
+        _ if saga.state.as_deref() == Some(ABANDONED) => {
+            ("the watchdog abandoned it", saga.updated_at)
+        }
         Some(since) if !is_watched(saga) => ("no watchdog is monitoring it", Some(since)),
         _ => return,
     };
-    judgement.reasons.insert(0, Reason { test: Test::State, why: why.to_owned(), since });
+    judgement.reasons.insert(
+        0,
+        Reason {
+            test: Test::State,
+            why: why.to_owned(),
+            since,
+        },
+    );
 }
 
 fn is_watched(saga: &Saga) -> bool {
-    saga.more.get("watched").and_then(Option::as_deref).map(parse_flag) != Some(Ok(false))
+    saga.more
+        .get("watched")
+        .and_then(Option::as_deref)
+        .map(parse_flag)
+        != Some(Ok(false))
 }
 
 /// What to do about a stuck saga.
@@ -81,7 +97,11 @@ impl Progress {
     /// Reads the columns of library/sagas.sql.
     pub fn of(row: &Row) -> Self {
         let text = |name: &str| row.get(name).and_then(Option::as_deref);
-        let count = |name| text(name).and_then(|text| text.parse().ok()).unwrap_or_default();
+        let count = |name| {
+            text(name)
+                .and_then(|text| text.parse().ok())
+                .unwrap_or_default()
+        };
         Self {
             total: count("total_items"),
             done: count("done_items"),
@@ -94,14 +114,26 @@ impl Progress {
 
     /// `37 of 40 done, 2 failed, 1 running for 3h`. Without `now`, the duration is left out.
     pub fn sentence(&self, now: Option<Instant>) -> String {
-        let Self { total, done, failed, skipped, running, .. } = *self;
-        let duration =
-            now.zip(self.running_since).map(|(now, since)| for_so_long(now, since)).unwrap_or_default();
+        let Self {
+            total,
+            done,
+            failed,
+            skipped,
+            running,
+            ..
+        } = *self;
+        let duration = now
+            .zip(self.running_since)
+            .map(|(now, since)| for_so_long(now, since))
+            .unwrap_or_default();
         let others = [
             (failed, "failed".to_owned()),
             (skipped, "skipped".to_owned()),
             (running, format!("running{duration}")),
-            (total.saturating_sub(done + failed + skipped + running), "not started".to_owned()),
+            (
+                total.saturating_sub(done + failed + skipped + running),
+                "not started".to_owned(),
+            ),
         ];
         let others: String = others
             .iter()

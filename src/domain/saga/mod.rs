@@ -85,7 +85,9 @@ impl FromStr for Messages {
         let wanted = "expected `stream` or a metadata path such as `metadata.sagaId`";
         let clause: WhereClause = format!("{text}=").parse().map_err(|_| wanted.to_owned())?;
         match clause.path.split_first() {
-            Some((first, rest)) if first == "metadata" && !rest.is_empty() && clause.value.is_empty() => {
+            Some((first, rest))
+                if first == "metadata" && !rest.is_empty() && clause.value.is_empty() =>
+            {
                 Ok(Self::Metadata(rest.to_vec()))
             }
             _ => Err(wanted.to_owned()),
@@ -146,7 +148,9 @@ impl Definition {
     /// The row's `terminal` column overrides the list of terminal states, but a failed compensation is never terminal.
     pub fn standing(&self, saga: &Saga) -> Standing {
         let state = saga.state.as_deref();
-        let is_in = |states: &[String]| state.is_some_and(|state| states.iter().any(|known| known == state));
+        let is_in = |states: &[String]| {
+            state.is_some_and(|state| states.iter().any(|known| known == state))
+        };
         if is_in(&self.compensation_failed) {
             return Standing::CompensationFailed;
         }
@@ -192,7 +196,11 @@ mod tests {
     use super::*;
 
     fn saga(state: Option<&str>, terminal: Option<bool>) -> Saga {
-        Saga { state: state.map(str::to_owned), terminal, ..Saga::named("1") }
+        Saga {
+            state: state.map(str::to_owned),
+            terminal,
+            ..Saga::named("1")
+        }
     }
 
     #[test]
@@ -203,33 +211,66 @@ mod tests {
             (Some("COMPLETED"), None, Standing::Succeeded),
             (Some("FAILED"), None, Standing::Failed),
             (Some("COMPENSATING"), None, Standing::Compensating),
-            (Some("COMPENSATION_FAILED"), None, Standing::CompensationFailed),
-            (Some("COMPENSATION_FAILED"), Some(true), Standing::CompensationFailed),
+            (
+                Some("COMPENSATION_FAILED"),
+                None,
+                Standing::CompensationFailed,
+            ),
+            (
+                Some("COMPENSATION_FAILED"),
+                Some(true),
+                Standing::CompensationFailed,
+            ),
             (Some("CANCELLED"), Some(true), Standing::Failed),
             (Some("FAILED"), Some(false), Standing::Running),
             (None, Some(true), Standing::Ended),
             (None, Some(false), Standing::Running),
             (None, None, Standing::Unknown),
         ] {
-            assert_eq!(checkout.standing(&saga(state, terminal)), expected, "{state:?} {terminal:?}");
+            assert_eq!(
+                checkout.standing(&saga(state, terminal)),
+                expected,
+                "{state:?} {terminal:?}"
+            );
         }
     }
 
     #[test]
     fn without_terminal_states_an_end_is_not_guessed() {
-        let bare = Definition { terminal: Vec::new(), succeeded: Vec::new(), ..checkout() };
-        assert_eq!(bare.standing(&saga(Some("COMPLETED"), None)), Standing::Unknown);
-        assert_eq!(bare.standing(&saga(Some("COMPENSATING"), None)), Standing::Compensating);
-        assert_eq!(bare.standing(&saga(Some("COMPLETED"), Some(true))), Standing::Ended);
+        let bare = Definition {
+            terminal: Vec::new(),
+            succeeded: Vec::new(),
+            ..checkout()
+        };
+        assert_eq!(
+            bare.standing(&saga(Some("COMPLETED"), None)),
+            Standing::Unknown
+        );
+        assert_eq!(
+            bare.standing(&saga(Some("COMPENSATING"), None)),
+            Standing::Compensating
+        );
+        assert_eq!(
+            bare.standing(&saga(Some("COMPLETED"), Some(true))),
+            Standing::Ended
+        );
     }
 
     #[test]
     fn messages_are_matched_by_stream_or_metadata_path() {
         assert_eq!("stream".parse(), Ok(Messages::Stream));
-        let path = |keys: &[&str]| Messages::Metadata(keys.iter().map(|&key| key.to_owned()).collect());
+        let path =
+            |keys: &[&str]| Messages::Metadata(keys.iter().map(|&key| key.to_owned()).collect());
         assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));
         assert_eq!("metadata.\"saga.id\"".parse(), Ok(path(&["saga.id"])));
-        for wrong in ["", "metadata", "body.sagaId", "metadata.", "metadata.a=b", "Stream"] {
+        for wrong in [
+            "",
+            "metadata",
+            "body.sagaId",
+            "metadata.",
+            "metadata.a=b",
+            "Stream",
+        ] {
             assert!(wrong.parse::<Messages>().is_err(), "{wrong}");
         }
     }

@@ -36,7 +36,11 @@ pub struct Money {
 
 impl Default for Money {
     fn default() -> Self {
-        Self { amount: Some(Amount::ZERO), sagas: 0, unknown: 0 }
+        Self {
+            amount: Some(Amount::ZERO),
+            sagas: 0,
+            unknown: 0,
+        }
     }
 }
 
@@ -46,8 +50,14 @@ impl Tally {
         *self.counts.entry(standing).or_default() += 1;
         match standing.terminal() {
             Some(true) => {
-                match saga.updated_at.zip(saga.started_at).and_then(|(end, start)| end.since(start)) {
-                    Some(took) => self.took.push(u64::try_from(took.as_micros()).unwrap_or(u64::MAX)),
+                match saga
+                    .updated_at
+                    .zip(saga.started_at)
+                    .and_then(|(end, start)| end.since(start))
+                {
+                    Some(took) => self
+                        .took
+                        .push(u64::try_from(took.as_micros()).unwrap_or(u64::MAX)),
                     None => self.untimed += 1,
                 }
             }
@@ -62,7 +72,8 @@ impl Tally {
                 }
                 if let Some(judgement) = definition.judge(saga, now) {
                     self.late += i64::from(judgement.late());
-                    self.late_unknown += i64::from(judgement.unknown.contains(&super::stuck::Test::Age));
+                    self.late_unknown +=
+                        i64::from(judgement.unknown.contains(&super::stuck::Test::Age));
                 }
             }
             None => {}
@@ -79,7 +90,10 @@ impl Tally {
 
     /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
     pub fn success(&self) -> Option<(i64, i64)> {
-        let (succeeded, failed) = (self.count(Standing::Succeeded), self.count(Standing::Failed));
+        let (succeeded, failed) = (
+            self.count(Standing::Succeeded),
+            self.count(Standing::Failed),
+        );
         (self.count(Standing::Ended) == 0 && succeeded + failed > 0)
             .then_some((succeeded, succeeded + failed))
     }
@@ -88,7 +102,9 @@ impl Tally {
     pub fn percentile(&mut self, percent: usize) -> Option<Duration> {
         self.took.sort_unstable();
         let rank = (self.took.len() * percent).div_ceil(100).max(1);
-        self.took.get(rank - 1).map(|&micros| Duration::from_micros(micros))
+        self.took
+            .get(rank - 1)
+            .map(|&micros| Duration::from_micros(micros))
     }
 }
 
@@ -113,7 +129,9 @@ impl Period {
             Self::Week => (7 * 24 * HOUR, 3 * 24 * HOUR),
         };
         let micros = time.unix_micros()?.checked_add(offset)?;
-        Some(Instant::from_unix_micros(micros - micros.rem_euclid(length) - offset))
+        Some(Instant::from_unix_micros(
+            micros - micros.rem_euclid(length) - offset,
+        ))
     }
 }
 
@@ -126,12 +144,19 @@ mod tests {
 
     fn saga(state: &str, minutes: u64) -> Saga {
         let started_at = Some(NOW.saturating_sub(Duration::from_secs(minutes * 60)));
-        Saga { state: Some(state.to_owned()), started_at, updated_at: Some(NOW), ..Saga::named("1") }
+        Saga {
+            state: Some(state.to_owned()),
+            started_at,
+            updated_at: Some(NOW),
+            ..Saga::named("1")
+        }
     }
 
     fn tally(sagas: &[Saga]) -> Tally {
         let mut tally = Tally::default();
-        sagas.iter().for_each(|saga| tally.add(&checkout(), saga, NOW));
+        sagas
+            .iter()
+            .for_each(|saga| tally.add(&checkout(), saga, NOW));
         tally
     }
 
@@ -140,19 +165,37 @@ mod tests {
         let ended: Vec<Saga> = (1..=20).map(|minutes| saga("COMPLETED", minutes)).collect();
         let minutes = |minutes: u64| Some(Duration::from_secs(minutes * 60));
         let mut all = tally(&ended);
-        assert_eq!((all.percentile(50), all.percentile(95)), (minutes(10), minutes(19)));
+        assert_eq!(
+            (all.percentile(50), all.percentile(95)),
+            (minutes(10), minutes(19))
+        );
         let mut one = tally(&ended[..1]);
-        assert_eq!((one.percentile(50), one.percentile(95)), (minutes(1), minutes(1)));
+        assert_eq!(
+            (one.percentile(50), one.percentile(95)),
+            (minutes(1), minutes(1))
+        );
         assert_eq!(Tally::default().percentile(50), None);
     }
 
     #[test]
     fn the_success_rate_needs_finished_sagas_with_known_outcomes() {
-        let sagas = [saga("COMPLETED", 1), saga("COMPLETED", 2), saga("FAILED", 3), saga("PAID", 4)];
+        let sagas = [
+            saga("COMPLETED", 1),
+            saga("COMPLETED", 2),
+            saga("FAILED", 3),
+            saga("PAID", 4),
+        ];
         assert_eq!(tally(&sagas).success(), Some((2, 3)));
         assert_eq!(tally(&sagas[3..]).success(), None);
-        let without_state = Saga { state: None, terminal: Some(true), ..saga("", 1) };
-        assert_eq!(tally(&[saga("COMPLETED", 1), without_state]).success(), None);
+        let without_state = Saga {
+            state: None,
+            terminal: Some(true),
+            ..saga("", 1)
+        };
+        assert_eq!(
+            tally(&[saga("COMPLETED", 1), without_state]).success(),
+            None
+        );
     }
 
     #[test]
@@ -170,7 +213,10 @@ mod tests {
             with("COMPLETED", "99", "EUR"),
         ]);
         let euro = &found.at_risk[&Some("EUR".to_owned())];
-        assert_eq!(euro.amount.map(|amount| amount.to_string()).as_deref(), Some("0.30"));
+        assert_eq!(
+            euro.amount.map(|amount| amount.to_string()).as_deref(),
+            Some("0.30")
+        );
         assert_eq!((euro.sagas, euro.unknown), (2, 1));
         assert_eq!(found.at_risk[&Some("JPY".to_owned())].sagas, 1);
     }

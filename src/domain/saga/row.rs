@@ -41,7 +41,10 @@ impl Saga {
 
     /// A saga of which only the id is known.
     pub fn named(saga_id: impl Into<String>) -> Self {
-        Self { saga_id: saga_id.into(), ..Self::default() }
+        Self {
+            saga_id: saga_id.into(),
+            ..Self::default()
+        }
     }
 
     /// Reads a row, or returns `None` if it has no `saga_id` column. A null id only marks this one row as odd.
@@ -52,20 +55,34 @@ impl Saga {
             odd.push("saga_id is missing".to_owned());
         }
         let mut saga = Self::named(saga_id);
-        let mut text = |name: &str| row.remove(name).flatten().filter(|text| !text.trim().is_empty());
+        let mut text = |name: &str| {
+            row.remove(name)
+                .flatten()
+                .filter(|text| !text.trim().is_empty())
+        };
         saga.state = text("state");
         saga.version = text("version");
         saga.progress = text("progress");
         saga.currency = text("currency").map(|currency| currency.trim().to_owned());
         let mut keep = |name: &str, wrong: String| odd.push(format!("{name} {wrong}"));
-        let mut time = |name: &str| parse_time(&text(name)?).map_err(|wrong| keep(name, wrong)).ok();
+        let mut time = |name: &str| {
+            parse_time(&text(name)?)
+                .map_err(|wrong| keep(name, wrong))
+                .ok()
+        };
         saga.started_at = time("started_at");
         saga.updated_at = time("updated_at");
         saga.deadline = time("deadline");
-        saga.terminal = text("terminal")
-            .and_then(|value| parse_flag(&value).map_err(|wrong| keep("terminal", wrong)).ok());
+        saga.terminal = text("terminal").and_then(|value| {
+            parse_flag(&value)
+                .map_err(|wrong| keep("terminal", wrong))
+                .ok()
+        });
         saga.amount = text("amount").and_then(|value| {
-            value.parse().map_err(|wrong| keep("amount", format!("'{value}' is {wrong}"))).ok()
+            value
+                .parse()
+                .map_err(|wrong| keep("amount", format!("'{value}' is {wrong}")))
+                .ok()
         });
         saga.more = row;
         saga.odd = odd;
@@ -74,7 +91,10 @@ impl Saga {
 
     /// The time of the last progress: `progress` if that is a time, else `updated_at`.
     pub fn moved_at(&self) -> Option<Instant> {
-        self.progress.as_deref().and_then(|progress| parse_time(progress).ok()).or(self.updated_at)
+        self.progress
+            .as_deref()
+            .and_then(|progress| parse_time(progress).ok())
+            .or(self.updated_at)
     }
 }
 
@@ -86,9 +106,9 @@ pub fn parse_time(text: &str) -> Result<Instant, String> {
         text => match DateTime::parse_from_rfc3339(text) {
             Ok(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
             // A time without a zone would mean a different moment on each machine.
-            Err(_) if DateTime::parse_from_rfc3339(&format!("{text}Z")).is_ok() => {
-                Err(format!("'{text}' has no UTC offset; add one in the query with AT TIME ZONE"))
-            }
+            Err(_) if DateTime::parse_from_rfc3339(&format!("{text}Z")).is_ok() => Err(format!(
+                "'{text}' has no UTC offset; add one in the query with AT TIME ZONE"
+            )),
             Err(_) => Err(format!("'{text}' is not a time")),
         },
     }
@@ -108,7 +128,10 @@ mod tests {
     use super::*;
 
     fn row(columns: &[(&str, &str)]) -> Row {
-        columns.iter().map(|(name, value)| ((*name).to_owned(), Some((*value).to_owned()))).collect()
+        columns
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), Some((*value).to_owned())))
+            .collect()
     }
 
     #[test]
@@ -132,16 +155,21 @@ mod tests {
         ]))
         .unwrap();
         assert_eq!((saga.started_at, saga.updated_at), (None, None));
-        assert_eq!((saga.deadline, saga.terminal, saga.amount), (Some(Instant::Infinity), None, None));
+        assert_eq!(
+            (saga.deadline, saga.terminal, saga.amount),
+            (Some(Instant::Infinity), None, None)
+        );
         assert_eq!(saga.more, row(&[("tenant", "acme")]));
         let problems = saga.odd.join("; ");
-        for part in
-            ["started_at '2026-11-30T12:00:00' has no UTC offset", "updated_at 'yesterday' is not a time"]
-        {
+        for part in [
+            "started_at '2026-11-30T12:00:00' has no UTC offset",
+            "updated_at 'yesterday' is not a time",
+        ] {
             assert!(problems.contains(part), "{problems}");
         }
         assert!(
-            problems.contains("terminal 'maybe'") && problems.contains("amount '1e3' is not a decimal"),
+            problems.contains("terminal 'maybe'")
+                && problems.contains("amount '1e3' is not a decimal"),
             "{problems}"
         );
     }
@@ -158,7 +186,13 @@ mod tests {
             .moved_at()
             .map(Instant::rfc3339)
         };
-        assert_eq!(saga("2026-11-30T11:00:00Z").as_deref(), Some("2026-11-30T11:00:00.000000Z"));
-        assert_eq!(saga("2 of 4").as_deref(), Some("2026-11-30T12:00:00.000000Z"));
+        assert_eq!(
+            saga("2026-11-30T11:00:00Z").as_deref(),
+            Some("2026-11-30T11:00:00.000000Z")
+        );
+        assert_eq!(
+            saga("2 of 4").as_deref(),
+            Some("2026-11-30T12:00:00.000000Z")
+        );
     }
 }

@@ -24,7 +24,8 @@ impl Step {
     pub fn read(mut row: Row) -> Option<Self> {
         let name = row.remove("step")??;
         let mut odd = Vec::new();
-        let mut note = |column: &str, wrong: String| odd.push(format!("{column} of {name} {wrong}"));
+        let mut note =
+            |column: &str, wrong: String| odd.push(format!("{column} of {name} {wrong}"));
         let done = match row.remove("done") {
             None => Some(true),
             Some(value) => {
@@ -33,7 +34,13 @@ impl Step {
         };
         let at = row.remove("at").flatten();
         let at = at.and_then(|at| parse_time(&at).map_err(|wrong| note("at", wrong)).ok());
-        Some(Self { done, state: row.remove("state").flatten(), at, odd, name })
+        Some(Self {
+            done,
+            state: row.remove("state").flatten(),
+            at,
+            odd,
+            name,
+        })
     }
 }
 
@@ -76,8 +83,11 @@ impl Completion {
             [] => "no steps completed".to_owned(),
             done => done.join(", "),
         };
-        let without =
-            if self.open.is_empty() { String::new() } else { format!(", missing {}", self.open.join(", ")) };
+        let without = if self.open.is_empty() {
+            String::new()
+        } else {
+            format!(", missing {}", self.open.join(", "))
+        };
         let unknown = if self.unknown.is_empty() {
             String::new()
         } else {
@@ -92,7 +102,10 @@ mod tests {
     use super::*;
 
     fn row(columns: &[(&str, Option<&str>)]) -> Row {
-        columns.iter().map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned))).collect()
+        columns
+            .iter()
+            .map(|(name, value)| ((*name).to_owned(), value.map(str::to_owned)))
+            .collect()
     }
 
     fn step(name: &str, done: Option<&str>) -> Step {
@@ -109,8 +122,14 @@ mod tests {
         let expected = ["RESERVED", "PAID", "SHIPPED"];
         let summary = sentence(&expected, &[step("RESERVED", Some("true"))]);
         assert_eq!(summary.as_deref(), Some("RESERVED, missing PAID, SHIPPED"));
-        let summary = sentence(&expected, &[step("SHIPPED", Some("true")), step("PAID", None)]);
-        assert_eq!(summary.as_deref(), Some("SHIPPED, missing RESERVED; unknown: PAID"));
+        let summary = sentence(
+            &expected,
+            &[step("SHIPPED", Some("true")), step("PAID", None)],
+        );
+        assert_eq!(
+            summary.as_deref(),
+            Some("SHIPPED, missing RESERVED; unknown: PAID")
+        );
         assert_eq!(
             sentence(&expected, &[]).as_deref(),
             Some("no steps completed, missing RESERVED, PAID, SHIPPED")
@@ -121,7 +140,10 @@ mod tests {
     #[test]
     fn the_last_report_on_a_step_wins() {
         let steps = [step("PAID", Some("true")), step("PAID", Some("false"))];
-        assert_eq!(sentence(&[], &steps).as_deref(), Some("no steps completed, missing PAID"));
+        assert_eq!(
+            sentence(&[], &steps).as_deref(),
+            Some("no steps completed, missing PAID")
+        );
     }
 
     #[test]

@@ -85,7 +85,8 @@ impl Definition {
             (None, Some(sla), Some(started_at)) => {
                 let end = started_at.saturating_add(sla);
                 let moves = self.no_progress.zip(saga.moved_at());
-                let moves = moves.is_some_and(|(limit, moved_at)| moved_at.saturating_add(limit) >= now);
+                let moves =
+                    moves.is_some_and(|(limit, moved_at)| moved_at.saturating_add(limit) >= now);
                 judgement.slow = end < now && moves;
                 (end < now && !moves).then(|| Reason {
                     test: Test::Age,
@@ -129,13 +130,18 @@ impl Definition {
         } else {
             return;
         };
-        judgement.reasons.push(Reason { test: Test::State, why, since: saga.updated_at });
+        judgement.reasons.push(Reason {
+            test: Test::State,
+            why,
+            since: saga.updated_at,
+        });
     }
 }
 
 /// ` for 2h`, or an empty string for an infinite time.
 pub fn for_so_long(now: Instant, since: Instant) -> String {
-    now.since(since).map_or_else(String::new, |long| format!(" for {}", coarse(long)))
+    now.since(since)
+        .map_or_else(String::new, |long| format!(" for {}", coarse(long)))
 }
 
 #[cfg(test)]
@@ -152,12 +158,21 @@ mod tests {
     }
 
     fn saga(state: &str, started_at: Option<Instant>, updated_at: Option<Instant>) -> Saga {
-        Saga { state: Some(state.to_owned()), started_at, updated_at, ..Saga::named("1") }
+        Saga {
+            state: Some(state.to_owned()),
+            started_at,
+            updated_at,
+            ..Saga::named("1")
+        }
     }
 
     fn tests(saga: &Saga) -> Vec<&'static str> {
         let judgement = checkout().judge(saga, NOW).unwrap();
-        judgement.reasons.iter().map(|reason| reason.test.name()).collect()
+        judgement
+            .reasons
+            .iter()
+            .map(|reason| reason.test.name())
+            .collect()
     }
 
     #[test]
@@ -167,43 +182,79 @@ mod tests {
         assert_eq!(tests(&saga("PAID", ago(20), ago(11))), ["progress"]);
         assert_eq!(tests(&saga("PAID", ago(40), ago(11))), ["age", "progress"]);
         assert_eq!(tests(&saga("ON_HOLD", ago(20), ago(1))), ["state"]);
-        assert_eq!(tests(&saga("COMPENSATION_FAILED", ago(20), ago(1))), ["state"]);
-        assert_eq!(tests(&saga("ON_HOLD", ago(40), ago(20))), ["age", "progress", "state"]);
+        assert_eq!(
+            tests(&saga("COMPENSATION_FAILED", ago(20), ago(1))),
+            ["state"]
+        );
+        assert_eq!(
+            tests(&saga("ON_HOLD", ago(40), ago(20))),
+            ["age", "progress", "state"]
+        );
     }
 
     #[test]
     fn a_slow_saga_that_moves_is_not_stuck() {
         let slow = saga("PAID", ago(300), ago(1));
         let judgement = checkout().judge(&slow, NOW).unwrap();
-        assert_eq!((judgement.reasons.len(), judgement.slow, judgement.late()), (0, true, false));
+        assert_eq!(
+            (judgement.reasons.len(), judgement.slow, judgement.late()),
+            (0, true, false)
+        );
         // A time in `progress` overrides `updated_at`.
-        let still = Saga { progress: ago(20).map(Instant::rfc3339), ..slow };
+        let still = Saga {
+            progress: ago(20).map(Instant::rfc3339),
+            ..slow
+        };
         assert_eq!(tests(&still), ["age", "progress"]);
     }
 
     #[test]
     fn a_deadline_overrides_the_sla_and_applies_to_moving_sagas() {
-        let late = Saga { deadline: ago(5), ..saga("PAID", ago(20), ago(1)) };
+        let late = Saga {
+            deadline: ago(5),
+            ..saga("PAID", ago(20), ago(1))
+        };
         assert_eq!(tests(&late), ["age"]);
         assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
-        let patient = Saga { deadline: Some(Instant::Infinity), ..saga("PAID", ago(300), ago(1)) };
+        let patient = Saga {
+            deadline: Some(Instant::Infinity),
+            ..saga("PAID", ago(300), ago(1))
+        };
         assert_eq!(tests(&patient), [""; 0]);
     }
 
     #[test]
     fn a_test_without_data_is_unknown() {
         let unknown = |saga: &Saga| checkout().judge(saga, NOW).unwrap().unknown;
-        assert_eq!(unknown(&saga("PAID", None, None)), [Test::Age, Test::Progress]);
-        let bare = Saga { terminal: Some(false), ..Saga::named("1") };
+        assert_eq!(
+            unknown(&saga("PAID", None, None)),
+            [Test::Age, Test::Progress]
+        );
+        let bare = Saga {
+            terminal: Some(false),
+            ..Saga::named("1")
+        };
         assert_eq!(unknown(&bare), [Test::Age, Test::Progress, Test::State]);
         assert_eq!(checkout().judge(&Saga::named("1"), NOW), None);
-        let without_limits = Definition { sla: None, no_progress: None, ..checkout() };
-        let judgement = without_limits.judge(&saga("PAID", ago(300), ago(300)), NOW).unwrap();
-        assert_eq!((judgement.reasons.len(), judgement.unknown), (0, vec![Test::Age, Test::Progress]));
+        let without_limits = Definition {
+            sla: None,
+            no_progress: None,
+            ..checkout()
+        };
+        let judgement = without_limits
+            .judge(&saga("PAID", ago(300), ago(300)), NOW)
+            .unwrap();
+        assert_eq!(
+            (judgement.reasons.len(), judgement.unknown),
+            (0, vec![Test::Age, Test::Progress])
+        );
     }
 
     #[test]
     fn a_finished_saga_is_never_stuck() {
-        assert_eq!(checkout().judge(&saga("FAILED", ago(300), ago(300)), NOW), None);
+        assert_eq!(
+            checkout().judge(&saga("FAILED", ago(300), ago(300)), NOW),
+            None
+        );
     }
 }

@@ -30,7 +30,11 @@ impl<'a> Exception<'a> {
         let text = without_number(&text[start..]).trim_start();
         let message_end = end_of_message(text);
         let (kind, message) = split_kind(&text[..message_end]);
-        Self { kind, message: message.trim(), trace: &text[message_end..] }
+        Self {
+            kind,
+            message: message.trim(),
+            trace: &text[message_end..],
+        }
     }
 
     /// Up to `limit` of the innermost application methods, or of any methods if the application has no frames.
@@ -40,7 +44,11 @@ impl<'a> Exception<'a> {
             .filter(|name| !FOREIGN.iter().any(|foreign| name.starts_with(foreign)))
             .take(limit)
             .collect();
-        if own.is_empty() { all().take(limit).collect() } else { own }
+        if own.is_empty() {
+            all().take(limit).collect()
+        } else {
+            own
+        }
     }
 }
 
@@ -49,7 +57,9 @@ fn innermost_start(text: &str) -> Option<usize> {
     if !text.contains(ARROW) {
         return None;
     }
-    let end = text.find(END_OF_INNER).or_else(|| find_line(text, localized::ends_inner_exception));
+    let end = text
+        .find(END_OF_INNER)
+        .or_else(|| find_line(text, localized::ends_inner_exception));
     let innermost = end.map_or(text, |end| &text[..end]);
     innermost
         .rmatch_indices(ARROW)
@@ -69,15 +79,24 @@ const MAX_EXCEPTIONS: usize = 50;
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
 pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
     let innermost = Exception::parse(text);
-    let starts = text.match_indices(ARROW).map(|(at, _)| after_arrow(text, at));
-    let others = std::iter::once(0).chain(starts).take(MAX_EXCEPTIONS).map(|at| {
-        let text = without_number(&text[at..]).trim_start();
-        let message_end = end_of_message(text);
-        // In single-line text, an arrow starts the next exception.
-        let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
-        let (kind, message) = split_kind(&text[..message_end]);
-        Exception { kind, message: message.trim(), trace: &text[message_end..] }
-    });
+    let starts = text
+        .match_indices(ARROW)
+        .map(|(at, _)| after_arrow(text, at));
+    let others = std::iter::once(0)
+        .chain(starts)
+        .take(MAX_EXCEPTIONS)
+        .map(|at| {
+            let text = without_number(&text[at..]).trim_start();
+            let message_end = end_of_message(text);
+            // In single-line text, an arrow starts the next exception.
+            let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
+            let (kind, message) = split_kind(&text[..message_end]);
+            Exception {
+                kind,
+                message: message.trim(),
+                trace: &text[message_end..],
+            }
+        });
     let mut chain: Vec<Exception<'_>> = others.filter(|other| *other != innermost).collect();
     chain.push(innermost);
     chain.reverse();
@@ -86,7 +105,10 @@ pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
 
 /// Skips the `(Inner Exception #0) ` of an AggregateException.
 fn without_number(text: &str) -> &str {
-    match text.strip_prefix("(Inner Exception #").and_then(|rest| split_near(rest, ") ")) {
+    match text
+        .strip_prefix("(Inner Exception #")
+        .and_then(|rest| split_near(rest, ") "))
+    {
         Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
         _ => text,
     }
@@ -94,8 +116,12 @@ fn without_number(text: &str) -> &str {
 
 /// Splits at a separator within the first few characters. The limit keeps long texts fast.
 fn split_near<'a>(text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
-    let near = text.char_indices().nth(24).map_or(text, |(end, _)| &text[..end]);
-    near.find(separator).map(|at| (&text[..at], &text[at + separator.len()..]))
+    let near = text
+        .char_indices()
+        .nth(24)
+        .map_or(text, |(end, _)| &text[..end]);
+    near.find(separator)
+        .map(|at| (&text[..at], &text[at + separator.len()..]))
 }
 
 /// Where the first frame, end mark or further exception begins.
@@ -129,7 +155,9 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     let length = text
         .bytes()
         .take(MAX_KIND)
-        .take_while(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'`' | b'+'))
+        .take_while(|byte| {
+            byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'`' | b'+')
+        })
         .count();
     let (name, mut rest) = text.split_at(length);
     let last = name.rsplit(['.', '+']).next().unwrap_or_default();
@@ -138,14 +166,20 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     if !is_type {
         return (None, text);
     }
-    if let Some((code, after)) = rest.strip_prefix(" (").and_then(|rest| split_near(rest, ")"))
-        && code.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+    if let Some((code, after)) = rest
+        .strip_prefix(" (")
+        .and_then(|rest| split_near(rest, ")"))
+        && code
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
     {
         rest = after;
     }
     match rest.strip_prefix(':') {
         Some(message) => (Some(name), message),
-        None if rest.trim_start().is_empty() || rest.starts_with(['\n', '\r']) => (Some(name), rest),
+        None if rest.trim_start().is_empty() || rest.starts_with(['\n', '\r']) => {
+            (Some(name), rest)
+        }
         None => (None, text),
     }
 }
@@ -156,11 +190,19 @@ fn method(line: &str) -> Option<String> {
     if trimmed.len() == line.len() {
         return None;
     }
-    let Some(call) = trimmed.strip_prefix("at ") else { return localized::method(line).map(demangled) };
+    let Some(call) = trimmed.strip_prefix("at ") else {
+        return localized::method(line).map(demangled);
+    };
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
-    let file = name.match_indices(' ').find(|(at, _)| name[*at..].starts_with(" in "));
+    let file = name
+        .match_indices(' ')
+        .find(|(at, _)| name[*at..].starts_with(" in "));
     let name = file.map_or(name, |(at, _)| &name[..at]);
-    if name.is_empty() { None } else { Some(demangled(name)) }
+    if name.is_empty() {
+        None
+    } else {
+        Some(demangled(name))
+    }
 }
 
 /// Restores the source names of async methods and lambdas: `Type.<Method>d__5.MoveNext` becomes `Type.Method`.
@@ -198,13 +240,21 @@ mod tests {
         let exception = Exception::parse(text);
         assert_eq!(exception.kind, Some("Npgsql.PostgresException"));
         assert_eq!(exception.message, "23505: duplicate\n\nDETAIL: hidden");
-        assert_eq!(exception.frames(3), ["Shop.Repo.Save", "Shop.Handler.Handle"]);
+        assert_eq!(
+            exception.frames(3),
+            ["Shop.Repo.Save", "Shop.Handler.Handle"]
+        );
     }
 
     #[test]
     fn plain_text_is_parsed_as_a_message() {
-        for text in ["boom", "rule a ---> b failed", "timeout: 5 s", "orders.created: refused", "Note: none"]
-        {
+        for text in [
+            "boom",
+            "rule a ---> b failed",
+            "timeout: 5 s",
+            "orders.created: refused",
+            "Note: none",
+        ] {
             let exception = Exception::parse(text);
             assert_eq!((exception.kind, exception.message), (None, text));
             assert!(exception.frames(3).is_empty());
@@ -214,34 +264,55 @@ mod tests {
 
     #[test]
     fn a_type_may_stand_alone_or_carry_a_code() {
-        assert_eq!(Exception::parse("System.OutOfMemoryException").kind, Some("System.OutOfMemoryException"));
-        assert_eq!(Exception::parse("TimeoutException\r\n   at A.B()").kind, Some("TimeoutException"));
-        let exception = Exception::parse("System.Net.Sockets.SocketException (111): Connection refused");
+        assert_eq!(
+            Exception::parse("System.OutOfMemoryException").kind,
+            Some("System.OutOfMemoryException")
+        );
+        assert_eq!(
+            Exception::parse("TimeoutException\r\n   at A.B()").kind,
+            Some("TimeoutException")
+        );
+        let exception =
+            Exception::parse("System.Net.Sockets.SocketException (111): Connection refused");
         assert_eq!(
             (exception.kind, exception.message),
-            (Some("System.Net.Sockets.SocketException"), "Connection refused")
+            (
+                Some("System.Net.Sockets.SocketException"),
+                "Connection refused"
+            )
         );
     }
 
     #[test]
     fn aggregates_and_arrows_on_one_line_are_followed() {
         let aggregate = "System.AggregateException: One or more errors occurred.\n ---> (Inner Exception #0) Shop.StockException: none left\n   at Shop.Stock.Take()<---\n";
-        assert_eq!(Exception::parse(aggregate).kind, Some("Shop.StockException"));
+        assert_eq!(
+            Exception::parse(aggregate).kind,
+            Some("Shop.StockException")
+        );
         let one_line = "Shop.OuterException: outer ---> Shop.InnerException: inner";
         assert_eq!(Exception::parse(one_line).message, "inner");
     }
 
     #[test]
     fn frames_of_the_framework_count_only_where_there_are_no_others() {
-        let text =
-            "System.Exception: x\n   at System.IO.File.Open(String path)\n   at Whizbang.Core.Worker.Run()";
-        assert_eq!(Exception::parse(text).frames(3), ["System.IO.File.Open", "Whizbang.Core.Worker.Run"]);
+        let text = "System.Exception: x\n   at System.IO.File.Open(String path)\n   at Whizbang.Core.Worker.Run()";
+        assert_eq!(
+            Exception::parse(text).frames(3),
+            ["System.IO.File.Open", "Whizbang.Core.Worker.Run"]
+        );
     }
 
     #[test]
     fn compiler_names_become_source_names() {
-        assert_eq!(demangled("Shop.Handler.<Handle>d__5.MoveNext"), "Shop.Handler.Handle");
-        assert_eq!(demangled("Shop.Handler.<>c__DisplayClass3_0.<Handle>b__0"), "Shop.Handler.Handle");
+        assert_eq!(
+            demangled("Shop.Handler.<Handle>d__5.MoveNext"),
+            "Shop.Handler.Handle"
+        );
+        assert_eq!(
+            demangled("Shop.Handler.<>c__DisplayClass3_0.<Handle>b__0"),
+            "Shop.Handler.Handle"
+        );
         assert_eq!(demangled("Shop.Handler`1.Handle"), "Shop.Handler`1.Handle");
     }
 

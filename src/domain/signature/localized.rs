@@ -7,7 +7,9 @@ const INDENT: &str = "   ";
 
 /// The word `at` in Czech, German, Spanish, French, Italian, Japanese, Korean, Polish, Portuguese, Russian, Turkish,
 /// and Simplified and Traditional Chinese.
-const AT: [&str; 13] = ["v", "bei", "en", "à", "in", "場所", "위치:", "w", "em", "в", "konum:", "在", "於"];
+const AT: [&str; 13] = [
+    "v", "bei", "en", "à", "in", "場所", "위치:", "w", "em", "в", "konum:", "在", "於",
+];
 
 /// What a trimmed build writes at the end of an inner exception.
 const END_OF_INNER_KEY: &str = "Exception_EndOfInnerExceptionStack";
@@ -29,9 +31,12 @@ pub(super) fn method(line: &str) -> Option<&str> {
 
 /// Whether a line is a translation of `--- End of inner exception stack trace ---`.
 pub(super) fn ends_inner_exception(line: &str) -> bool {
-    let Some(line) = line.strip_prefix(INDENT) else { return false };
+    let Some(line) = line.strip_prefix(INDENT) else {
+        return false;
+    };
     // Only French and Italian write it in ASCII.
-    let translated = || !line.is_ascii() || line.starts_with("--- Fin de") || line.starts_with("--- Fine de");
+    let translated =
+        || !line.is_ascii() || line.starts_with("--- Fin de") || line.starts_with("--- Fine de");
     line.starts_with(END_OF_INNER_KEY)
         || (line.starts_with("---") && line.trim_end().ends_with("---") && translated())
 }
@@ -39,12 +44,18 @@ pub(super) fn ends_inner_exception(line: &str) -> bool {
 /// The length of a translation of `(Inner Exception #0) ` at the start of a text, or zero.
 pub(super) fn label_length(text: &str) -> usize {
     let close = text.char_indices().take(MAX_LABEL).find(|(_, c)| *c == ')');
-    let Some(label) = close.and_then(|(at, _)| text[..at].strip_prefix('(')) else { return 0 };
-    let translated = !label.is_ascii() || ["nterne", "nterna"].iter().any(|stem| label.contains(stem));
+    let Some(label) = close.and_then(|(at, _)| text[..at].strip_prefix('(')) else {
+        return 0;
+    };
+    let translated =
+        !label.is_ascii() || ["nterne", "nterna"].iter().any(|stem| label.contains(stem));
     if !translated || label.contains("nternal") || !label.contains(|c: char| c.is_ascii_digit()) {
         return 0;
     }
-    text.len() - text[label.len() + "()".len()..].trim_start_matches(' ').len()
+    text.len()
+        - text[label.len() + "()".len()..]
+            .trim_start_matches(' ')
+            .len()
 }
 
 /// Whether a character is Chinese, Japanese or Korean. These languages put no space around a quotation.
@@ -58,22 +69,66 @@ mod tests {
 
     /// The word before a frame, the end of an inner exception, and a message with a name in place of `{}`.
     const LANGUAGES: [(&str, &str, &str); 14] = [
-        ("at", "End of inner exception stack trace", "Customer '{}' is locked."),
-        ("v", "Konec trasování zásobníku pro vnitřní výjimku", "Zákazník „{}“ je blokován."),
-        ("bei", "Ende der internen Ausnahmestapelüberwachung", "Kunde »{}« oder ‚{}‘ ist gesperrt."),
-        ("en", "Fin del seguimiento de la pila de la excepción interna", "El cliente «{}» está bloqueado."),
+        (
+            "at",
+            "End of inner exception stack trace",
+            "Customer '{}' is locked.",
+        ),
+        (
+            "v",
+            "Konec trasování zásobníku pro vnitřní výjimku",
+            "Zákazník „{}“ je blokován.",
+        ),
+        (
+            "bei",
+            "Ende der internen Ausnahmestapelüberwachung",
+            "Kunde »{}« oder ‚{}‘ ist gesperrt.",
+        ),
+        (
+            "en",
+            "Fin del seguimiento de la pila de la excepción interna",
+            "El cliente «{}» está bloqueado.",
+        ),
         (
             "à",
             "Fin de la trace de la pile d'exception interne",
             "L'accès d'« {} » à l'objet '{}' est bloqué.",
         ),
-        ("in", "Fine della traccia dello stack dell'eccezione interna", "L'utente \"{}\" è bloccato."),
-        ("場所", "内部例外スタック トレースの終わり", "顧客「{}」のキー'{}'は『{}』です。"),
-        ("위치:", "내부 예외 스택 추적의 끝", "'{}'은(는) 고객 '{}'이(가) 아닙니다."),
-        ("w", "Koniec śladu stosu wyjątków wewnętrznych", "Klient „{}” jest zablokowany."),
-        ("em", "Fim do rastreamento de pilha de exceções internas", "O cliente “{}” está bloqueado."),
-        ("в", "Конец трассировки внутреннего стека исключений", "Клиент «{}» заблокирован."),
-        ("konum:", "İç özel durum yığını izlemesinin sonu", "'{}' adlı müşteri kilitli."),
+        (
+            "in",
+            "Fine della traccia dello stack dell'eccezione interna",
+            "L'utente \"{}\" è bloccato.",
+        ),
+        (
+            "場所",
+            "内部例外スタック トレースの終わり",
+            "顧客「{}」のキー'{}'は『{}』です。",
+        ),
+        (
+            "위치:",
+            "내부 예외 스택 추적의 끝",
+            "'{}'은(는) 고객 '{}'이(가) 아닙니다.",
+        ),
+        (
+            "w",
+            "Koniec śladu stosu wyjątków wewnętrznych",
+            "Klient „{}” jest zablokowany.",
+        ),
+        (
+            "em",
+            "Fim do rastreamento de pilha de exceções internas",
+            "O cliente “{}” está bloqueado.",
+        ),
+        (
+            "в",
+            "Конец трассировки внутреннего стека исключений",
+            "Клиент «{}» заблокирован.",
+        ),
+        (
+            "konum:",
+            "İç özel durum yığını izlemesinin sonu",
+            "'{}' adlı müşteri kilitli.",
+        ),
         ("在", "内部异常堆栈跟踪的结尾", "客户“{}”和\"{}\"已被锁定。"),
         ("於", "內部例外狀況堆疊追蹤的結尾", "客戶「{}」已被鎖定。"),
     ];
@@ -91,16 +146,27 @@ mod tests {
             let first = text("Erika Beispiel", "<Book>d__4.MoveNext");
             let headline = normalized(&first);
             assert!(headline.starts_with("A.LockedException: "), "{headline}");
-            assert!(!headline.contains("Erika") && !headline.contains("Book"), "{headline}");
+            assert!(
+                !headline.contains("Erika") && !headline.contains("Book"),
+                "{headline}"
+            );
             assert_eq!(signature(&first), signature(&text("山田", "Book")), "{at}");
-            assert_ne!(signature(&first), signature(&text("Erika Beispiel", "Cancel")), "{at}");
+            assert_ne!(
+                signature(&first),
+                signature(&text("Erika Beispiel", "Cancel")),
+                "{at}"
+            );
         }
     }
 
     #[test]
     fn an_inner_exception_without_frames_ends_in_every_language() {
         let ends = LANGUAGES.map(|(_, end, _)| format!("--- {end} ---"));
-        for end in ends.iter().map(String::as_str).chain([super::END_OF_INNER_KEY]) {
+        for end in ends
+            .iter()
+            .map(String::as_str)
+            .chain([super::END_OF_INNER_KEY])
+        {
             let text = format!("A.OuterException: x ---> A.InnerException: y\n   {end}\n");
             assert_eq!(normalized(&text), "A.InnerException: y", "{end}");
         }
@@ -108,23 +174,43 @@ mod tests {
 
     #[test]
     fn translated_labels_of_an_aggregate_are_skipped() {
-        for label in ["Interne Ausnahme #0", "内部例外 #0", "Nº de excepción interna 0"] {
+        for label in [
+            "Interne Ausnahme #0",
+            "内部例外 #0",
+            "Nº de excepción interna 0",
+        ] {
             let text = format!("System.AggregateException: x\n---> ({label}) A.StockException: y");
-            assert_eq!(exceptions(&text)[0], (Some("A.StockException"), "y"), "{label}");
+            assert_eq!(
+                exceptions(&text)[0],
+                (Some("A.StockException"), "y"),
+                "{label}"
+            );
         }
     }
 
     #[test]
     fn english_messages_that_resemble_a_translation_stay_whole() {
         for (text, expected) in [
-            ("failed\n   in the queue (orders)", "failed in the queue (orders)"),
+            (
+                "failed\n   in the queue (orders)",
+                "failed in the queue (orders)",
+            ),
             ("failed\n   in queue(s)", "failed in queue(s)"),
             ("failed\n  in Shop.Run()", "failed in Shop.Run()"),
             ("failed\n   see Shop.Run()", "failed see Shop.Run()"),
-            ("failed\n   --- details ---\nnone", "failed --- details --- none"),
-            ("a ---> (internal try 3) A.BException: c", "a ---> (internal try <n>) A.BException: c"),
+            (
+                "failed\n   --- details ---\nnone",
+                "failed --- details --- none",
+            ),
+            (
+                "a ---> (internal try 3) A.BException: c",
+                "a ---> (internal try <n>) A.BException: c",
+            ),
             ("Home » Shop « back", "Home » Shop « back"),
-            ("山田's order has no 'total'", "山田's order has no <quoted>"),
+            (
+                "山田's order has no 'total'",
+                "山田's order has no <quoted>",
+            ),
             ("cannot read \"a \"山田\" here", "cannot read <quoted> here"),
         ] {
             assert_eq!(normalized(text), expected);

@@ -70,7 +70,9 @@ pub fn masked(sentence: &str) -> String {
 
 /// The type of the innermost exception, which is the same for all texts with one signature.
 pub fn exception_type(text: &str) -> Option<String> {
-    Exception::parse(&window(last_error(text))).kind.map(str::to_owned)
+    Exception::parse(&window(last_error(text)))
+        .kind
+        .map(str::to_owned)
 }
 
 /// The type and message of each exception, innermost first. Text that is not an exception is one message without a type.
@@ -93,8 +95,12 @@ fn headline(exception: &Exception<'_>) -> String {
 /// What follows the last separator, or the whole text.
 fn last_error(text: &str) -> &str {
     // Searching forwards is much faster, and most texts have no separator.
-    let separators = LAST_ERROR.into_iter().filter(|separator| text.contains(separator));
-    let last = separators.filter_map(|separator| text.rfind(separator).map(|at| at + separator.len())).max();
+    let separators = LAST_ERROR
+        .into_iter()
+        .filter(|separator| text.contains(separator));
+    let last = separators
+        .filter_map(|separator| text.rfind(separator).map(|at| at + separator.len()))
+        .max();
     let rest = last.map_or(text, |at| &text[at..]);
     // If the row had no error, nothing follows the separator, and only the worker's own text is left.
     if rest.trim().is_empty() { text } else { rest }
@@ -105,7 +111,10 @@ fn beginning(text: &str) -> &str {
     if text.len() <= 2 * WINDOW {
         return text;
     }
-    let end = (0..=WINDOW).rev().find(|at| text.is_char_boundary(*at)).unwrap_or_default();
+    let end = (0..=WINDOW)
+        .rev()
+        .find(|at| text.is_char_boundary(*at))
+        .unwrap_or_default();
     &text[..end]
 }
 
@@ -114,9 +123,15 @@ fn window(text: &str) -> std::borrow::Cow<'_, str> {
     if text.len() <= 2 * WINDOW {
         return text.into();
     }
-    let boundary =
-        |from: usize| (from..text.len()).find(|at| text.is_char_boundary(*at)).unwrap_or(text.len());
-    let (head, tail) = (&text[..boundary(WINDOW)], &text[boundary(text.len() - WINDOW)..]);
+    let boundary = |from: usize| {
+        (from..text.len())
+            .find(|at| text.is_char_boundary(*at))
+            .unwrap_or(text.len())
+    };
+    let (head, tail) = (
+        &text[..boundary(WINDOW)],
+        &text[boundary(text.len() - WINDOW)..],
+    );
     // Drop the tail's first line, which is incomplete.
     let tail = tail.split_once('\n').map_or("", |(_, lines)| lines);
     format!("{head}\n{tail}").into()
@@ -140,7 +155,9 @@ impl FromStr for ErrorSignature {
         if text.len() != 16 || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return Err(InvalidSignature);
         }
-        u64::from_str_radix(text, 16).map(Self).map_err(|_| InvalidSignature)
+        u64::from_str_radix(text, 16)
+            .map(Self)
+            .map_err(|_| InvalidSignature)
     }
 }
 
@@ -161,7 +178,11 @@ impl FromStr for ErrorGroupKey {
     type Err = InvalidSignature;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if text == "none" { Ok(Self(None)) } else { text.parse().map(Some).map(Self) }
+        if text == "none" {
+            Ok(Self(None))
+        } else {
+            text.parse().map(Some).map(Self)
+        }
     }
 }
 

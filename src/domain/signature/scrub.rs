@@ -52,12 +52,20 @@ pub(super) fn scrub(message: &str) -> String {
             at = end;
         }
     }
-    let end = result.char_indices().nth(KEPT).map_or(result.len(), |(end, _)| end);
+    let end = result
+        .char_indices()
+        .nth(KEPT)
+        .map_or(result.len(), |(end, _)| end);
     result[..end].trim_end().to_owned()
 }
 
 /// Finds the end of the quoted text that starts at `at`. `scrubbed` is the result so far.
-fn end_of_quoted(chars: &[char], at: usize, scrubbed: &str, unclosed: &mut String) -> Option<usize> {
+fn end_of_quoted(
+    chars: &[char],
+    at: usize,
+    scrubbed: &str,
+    unclosed: &mut String,
+) -> Option<usize> {
     let (open, closing) = *QUOTES.iter().find(|(open, _)| *open == chars[at])?;
     let is_bracket = matches!(open, '「' | '『');
     let is_arrow = open == '»' && chars.get(at + 1).is_none_or(|c| c.is_whitespace());
@@ -71,7 +79,10 @@ fn end_of_quoted(chars: &[char], at: usize, scrubbed: &str, unclosed: &mut Strin
         let mark = chars[position];
         // A doubled quote is part of the text.
         closing.contains(&mark)
-            && (is_bracket || !chars.get(position + 1).is_some_and(|c| continues_word(*c) || *c == mark))
+            && (is_bracket
+                || !chars
+                    .get(position + 1)
+                    .is_some_and(|c| continues_word(*c) || *c == mark))
     };
     let end = (at + 1..chars.len()).find(|position| closes(*position));
     if end.is_none() {
@@ -83,13 +94,20 @@ fn end_of_quoted(chars: &[char], at: usize, scrubbed: &str, unclosed: &mut Strin
 /// Whether the mark at `at` is attached to the word before it, like an apostrophe.
 fn follows_word(chars: &[char], at: usize) -> bool {
     let possessive = matches!(chars[at..], ['\'' | '’', 's', ' ', ..]);
-    chars[..at].last().is_some_and(|c| c.is_alphanumeric() && (possessive || !is_east_asian(*c)))
+    chars[..at]
+        .last()
+        .is_some_and(|c| c.is_alphanumeric() && (possessive || !is_east_asian(*c)))
 }
 
 fn is_delimiter(c: char) -> bool {
-    matches!(c, '(' | ')' | '[' | ']' | '{' | '}' | '<' | '>' | ',' | ';' | '=' | '|')
-        || matches!(c, '\'' | '"' | '`')
-        || (!c.is_ascii() && QUOTES.iter().any(|(open, close)| *open == c || close.contains(&c)))
+    matches!(
+        c,
+        '(' | ')' | '[' | ']' | '{' | '}' | '<' | '>' | ',' | ';' | '=' | '|'
+    ) || matches!(c, '\'' | '"' | '`')
+        || (!c.is_ascii()
+            && QUOTES
+                .iter()
+                .any(|(open, close)| *open == c || close.contains(&c)))
 }
 
 /// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because it may contain `=`
@@ -125,8 +143,12 @@ fn scrub_word(word: &[char], result: &mut String) {
     if word.iter().all(char::is_ascii_alphabetic) {
         return result.extend(word);
     }
-    let core_length =
-        word.len() - word.iter().rev().take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ',')).count();
+    let core_length = word.len()
+        - word
+            .iter()
+            .rev()
+            .take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ','))
+            .count();
     let (core, punctuation) = word.split_at(core_length);
     match placeholder(core) {
         Some(placeholder) => result.push_str(placeholder),
@@ -142,14 +164,19 @@ fn placeholder(word: &[char]) -> Option<&'static str> {
     if text.contains("://") {
         return Some("<url>");
     }
-    if text.split_once('@').is_some_and(|(user, host)| !user.is_empty() && !host.is_empty()) {
+    if text
+        .split_once('@')
+        .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
+    {
         return Some("<email>");
     }
     let drive = matches!(word, [letter, ':', '/' | '\\', ..] if letter.is_ascii_alphabetic());
     if drive
         || (text.len() > 1 && text.starts_with('/'))
         || text.contains('\\')
-        || ["~/", "./", "../"].iter().any(|start| text.starts_with(start))
+        || ["~/", "./", "../"]
+            .iter()
+            .any(|start| text.starts_with(start))
         || (count('/') >= 2 && word.iter().any(|c| c.is_alphabetic()))
     {
         return Some("<path>");
@@ -163,9 +190,9 @@ fn is_address(text: &str, colons: usize) -> bool {
         Some((host, port)) if colons == 1 => {
             let is_port = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
             let is_host = host.contains(|c: char| c.is_ascii_lowercase())
-                && host
-                    .bytes()
-                    .all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'.' | b'-'));
+                && host.bytes().all(|b| {
+                    b.is_ascii_lowercase() || b.is_ascii_digit() || matches!(b, b'.' | b'-')
+                });
             if is_port && is_host {
                 return true;
             }
@@ -174,7 +201,9 @@ fn is_address(text: &str, colons: usize) -> bool {
         _ => text,
     };
     let ipv4 = host.split('.').count() == 4
-        && host.split('.').all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()));
+        && host
+            .split('.')
+            .all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()));
     let ipv6 = colons >= 2
         && text.bytes().all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'))
         // Without `::` or a letter, this is a time of day.
@@ -200,12 +229,18 @@ fn scrub_runs(word: &[char], result: &mut String) {
             at += 36;
             continue;
         }
-        let length = word[at..].iter().take_while(|c| c.is_ascii_alphanumeric()).count();
+        let length = word[at..]
+            .iter()
+            .take_while(|c| c.is_ascii_alphanumeric())
+            .count();
         let run = &word[at..at + length];
         at += length;
         let digits = run.iter().filter(|c| c.is_ascii_digit()).count();
         let hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digits > 0;
-        if digits == length || matches!(run, ['0', 'x' | 'X', _, ..]) || (hexadecimal && length >= 8) {
+        if digits == length
+            || matches!(run, ['0', 'x' | 'X', _, ..])
+            || (hexadecimal && length >= 8)
+        {
             if hexadecimal && length == 32 {
                 result.push_str("<id>");
             } else {
@@ -234,7 +269,10 @@ fn end_of_number(word: &[char], mut at: usize) -> usize {
         && matches!(separator, '.' | ',' | ':' | '-' | '/')
         && digit.is_ascii_digit()
     {
-        let digits = word[at + 1..].iter().take_while(|c| c.is_ascii_digit()).count();
+        let digits = word[at + 1..]
+            .iter()
+            .take_while(|c| c.is_ascii_digit())
+            .count();
         at += 1 + digits;
     }
     at
@@ -264,15 +302,24 @@ mod tests {
     fn variable_parts_become_placeholders() {
         for (message, expected) in [
             ("order 42 of 1,234.50 EUR", "order <n> of <n> EUR"),
-            ("stream 01980c7e-3f5a-7c11-8a2b-0123456789ab.", "stream <id>."),
+            (
+                "stream 01980c7e-3f5a-7c11-8a2b-0123456789ab.",
+                "stream <id>.",
+            ),
             ("stream-01980C7E-3F5A-7C11-8A2B-0123456789AB", "stream-<id>"),
             ("id=01980c7e3f5a7c118a2b0123456789ab;", "id=<id>;"),
             ("key (order_id)=(7) exists", "key (order_id)=(<n>) exists"),
             ("hash deadbee1 code 0x80004005", "hash <n> code <n>"),
             ("trace 01HZX3K5Q8W9E2R4T6Y8 lost", "trace <id> lost"),
-            ("cannot find 'a b''s c' nor \"x\" nor “y”", "cannot find <quoted> nor <quoted> nor <quoted>"),
+            (
+                "cannot find 'a b''s c' nor \"x\" nor “y”",
+                "cannot find <quoted> nor <quoted> nor <quoted>",
+            ),
             ("empty '' or (\"\")", "empty <quoted> or (<quoted>)"),
-            ("can't read the customers' list", "can't read the customers' list"),
+            (
+                "can't read the customers' list",
+                "can't read the customers' list",
+            ),
             ("GET https://api.shop/x?a=1;b=2 failed", "GET <url> failed"),
             ("(http://api/x): 503", "(<url>): <n>"),
             (
@@ -284,9 +331,18 @@ mod tests {
                 "no file <path> or <path> or <path>",
             ),
             ("mail ops@shop.example now", "mail <email> now"),
-            ("at 2026-11-30 12:30:45.123 after -5 or 5ms", "at <n> <n> after <n> or <n>ms"),
-            ("after 10000000000000ms or 12345678901234567890MiB", "after <n>ms or <n>MiB"),
-            ("Int32 and Utf8Json and I/O", "Int<n> and Utf<n>Json and I/O"),
+            (
+                "at 2026-11-30 12:30:45.123 after -5 or 5ms",
+                "at <n> <n> after <n> or <n>ms",
+            ),
+            (
+                "after 10000000000000ms or 12345678901234567890MiB",
+                "after <n>ms or <n>MiB",
+            ),
+            (
+                "Int32 and Utf8Json and I/O",
+                "Int<n> and Utf<n>Json and I/O",
+            ),
             ("  two\r\n\t lines \u{0} ", "two lines"),
             ("größer 日本語 7個", "größer 日本語 <n>個"),
             ("", ""),

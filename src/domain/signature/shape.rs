@@ -20,7 +20,10 @@ pub struct ShapeCache<Context, Value> {
 
 impl<Context, Value> Default for ShapeCache<Context, Value> {
     fn default() -> Self {
-        Self { values: BTreeMap::new(), bytes: 0 }
+        Self {
+            values: BTreeMap::new(),
+            bytes: 0,
+        }
     }
 }
 
@@ -29,10 +32,13 @@ impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
         if self.bytes > BUDGET {
             *self = Self::default();
         }
-        *self.values.entry((shape(error), context)).or_insert_with(|| {
-            self.bytes += error.len() + ENTRY;
-            compute()
-        })
+        *self
+            .values
+            .entry((shape(error), context))
+            .or_insert_with(|| {
+                self.bytes += error.len() + ENTRY;
+                compute()
+            })
     }
 }
 
@@ -48,7 +54,11 @@ fn shape(text: &str) -> String {
         }
         for word in line.split_inclusive(' ') {
             let may_be_sqlstate = shape.ends_with(": ") && shape.contains("PostgresException");
-            if may_be_sqlstate { shape.push_str(word) } else { push_blanked(word, &mut shape) }
+            if may_be_sqlstate {
+                shape.push_str(word)
+            } else {
+                push_blanked(word, &mut shape)
+            }
         }
     }
     shape.push_str(&text[shape.len()..]);
@@ -60,7 +70,9 @@ fn push_blanked(word: &str, shape: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
         return shape.push_str(word);
     };
-    let after_key = word[..last_digit].rsplit_once('=').map_or(word, |(key, _)| &word[key.len() + 1..]);
+    let after_key = word[..last_digit]
+        .rsplit_once('=')
+        .map_or(word, |(key, _)| &word[key.len() + 1..]);
     let rest = after_key.trim_start_matches(['(', '[', '\'', '"', '#']);
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
     let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
@@ -88,8 +100,9 @@ mod tests {
         let (mut cache, mut computed) = (ShapeCache::default(), 0);
         for n in 1000..2000_u128 {
             let id = uuid::Uuid::from_u128(n << 90 | n);
-            let text =
-                format!("A.BException: order {n} failed\n ---> A.CException: no id='{id}'.\n   at A.B()");
+            let text = format!(
+                "A.BException: order {n} failed\n ---> A.CException: no id='{id}'.\n   at A.B()"
+            );
             cache.get(&text, (), || computed += 1);
         }
         assert_eq!(computed, 1);
@@ -97,9 +110,12 @@ mod tests {
 
     #[test]
     fn numbers_that_matter_are_kept() {
-        for text in
-            ["status 404", "HTTP/2 503", "Npgsql.PostgresException: 23505: x", "x\n   at Handler 12()"]
-        {
+        for text in [
+            "status 404",
+            "HTTP/2 503",
+            "Npgsql.PostgresException: 23505: x",
+            "x\n   at Handler 12()",
+        ] {
             assert_eq!(shape(text), text);
         }
     }

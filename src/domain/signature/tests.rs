@@ -7,7 +7,9 @@ use super::*;
 const TRACE: &str = "System.InvalidOperationException: handler failed for order 17\n ---> Shop.Stock.OutOfStockException: item 'A-1' of order 01980c7e-3f5a-7c11-8a2b-0123456789ab is gone\n   at Shop.Stock.Reservation.TakeAsync(String sku, Int32 count) in /src/Shop/Reservation.cs:line 88\n   at System.Runtime.CompilerServices.TaskAwaiter.ThrowForNonSuccess(Task task)\n   at Shop.Orders.PlaceHandler.HandleAsync(PlaceOrder message) in /src/Shop/PlaceHandler.cs:line 31\n   --- End of inner exception stack trace ---\n   at Shop.Pipeline.Invoke(Func`1 next)\n   at Whizbang.Core.Workers.InboxWorker.RunAsync()";
 
 fn of(text: &str) -> String {
-    signature(text).map(|signature| signature.to_string()).unwrap_or_default()
+    signature(text)
+        .map(|signature| signature.to_string())
+        .unwrap_or_default()
 }
 
 #[test]
@@ -16,7 +18,10 @@ fn pinned_values_of_version_1() {
     for (text, expected) in [
         (TRACE, "c193c66497bd5535"),
         ("boom", "a1664e7602f91954"),
-        ("Attempt 3 ended without a reported outcome", "1ea63975c9bc7837"),
+        (
+            "Attempt 3 ended without a reported outcome",
+            "1ea63975c9bc7837",
+        ),
         (
             "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique constraint \"uq\"",
             "85844c3918b88003",
@@ -30,7 +35,10 @@ fn pinned_values_of_version_1() {
 
 #[test]
 fn the_readable_form_is_type_and_scrubbed_message() {
-    assert_eq!(normalized(TRACE), "Shop.Stock.OutOfStockException: item <quoted> of order <id> is gone");
+    assert_eq!(
+        normalized(TRACE),
+        "Shop.Stock.OutOfStockException: item <quoted> of order <id> is gone"
+    );
     assert_eq!(normalized("boom\n at 5"), "boom");
     assert_eq!(normalized(""), "");
 }
@@ -49,15 +57,24 @@ fn a_work_row_and_its_dead_letter_agree_in_every_era() {
 #[test]
 fn the_worker_s_own_words_count_where_the_row_had_no_error() {
     assert_ne!(of("MaxAttemptsExceeded, last error: "), "");
-    assert_eq!(of("MaxAttemptsExceeded after 10"), of("MaxAttemptsExceeded after 11"));
+    assert_eq!(
+        of("MaxAttemptsExceeded after 10"),
+        of("MaxAttemptsExceeded after 11")
+    );
 }
 
 #[test]
 fn line_numbers_arguments_line_ends_and_outer_messages_do_not_matter() {
     assert_eq!(of(&TRACE.replace(":line 88", ":line 90")), of(TRACE));
-    assert_eq!(of(&TRACE.replace("order 17", "cart of somebody")), of(TRACE));
+    assert_eq!(
+        of(&TRACE.replace("order 17", "cart of somebody")),
+        of(TRACE)
+    );
     assert_eq!(of(&TRACE.replace('\n', "\r\n")), of(TRACE));
-    assert_eq!(of(&TRACE.replace("String sku, Int32 count", "Sku sku")), of(TRACE));
+    assert_eq!(
+        of(&TRACE.replace("String sku, Int32 count", "Sku sku")),
+        of(TRACE)
+    );
     assert_eq!(of(&TRACE.replace("/src/Shop/", "C:\\build\\")), of(TRACE));
 }
 
@@ -72,7 +89,10 @@ fn type_message_and_place_do_matter() {
     }
     // Framework frames do not affect the signature.
     assert_eq!(
-        of(&TRACE.replace("TaskAwaiter.ThrowForNonSuccess", "TaskAwaiter.HandleNonSuccess")),
+        of(&TRACE.replace(
+            "TaskAwaiter.ThrowForNonSuccess",
+            "TaskAwaiter.HandleNonSuccess"
+        )),
         of(TRACE)
     );
 }
@@ -103,7 +123,11 @@ fn texts_of_megabytes_take_linear_time() {
         let text = unit.repeat(2_000_000 / unit.len());
         let start = std::time::Instant::now();
         let _ = (signature(&text), normalized(&text));
-        assert!(start.elapsed().as_secs() < 3, "{unit:?} took {:?}", start.elapsed());
+        assert!(
+            start.elapsed().as_secs() < 3,
+            "{unit:?} took {:?}",
+            start.elapsed()
+        );
     }
     let long = format!("{TRACE}\n{}", "   at System.Noise.Frame()\n".repeat(80_000));
     assert_eq!(of(&long), of(TRACE));
@@ -114,8 +138,17 @@ fn signatures_are_read_back() {
     let value = signature("boom").unwrap();
     assert_eq!(value.to_string().parse(), Ok(value));
     assert_eq!(value.to_string().to_uppercase().parse(), Ok(value));
-    assert_eq!(serde_json::to_string(&value).unwrap(), format!("\"{value}\""));
-    for text in ["", "12", "+123456789abcdef", "0123456789abcdefg", "0123456789abcdeé"] {
+    assert_eq!(
+        serde_json::to_string(&value).unwrap(),
+        format!("\"{value}\"")
+    );
+    for text in [
+        "",
+        "12",
+        "+123456789abcdef",
+        "0123456789abcdefg",
+        "0123456789abcdeé",
+    ] {
         assert_eq!(text.parse::<ErrorSignature>(), Err(InvalidSignature));
     }
 }

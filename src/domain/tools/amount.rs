@@ -23,7 +23,10 @@ pub enum InvalidAmount {
 }
 
 impl Amount {
-    pub const ZERO: Self = Self { digits: 0, scale: 0 };
+    pub const ZERO: Self = Self {
+        digits: 0,
+        scale: 0,
+    };
 
     /// The sum, with as many decimal places as the more precise of the two. Returns `None` on overflow, at about 38
     /// digits.
@@ -37,7 +40,10 @@ impl Amount {
     pub fn is_as_much_as(self, other: Self) -> bool {
         let plain = |mut amount: Self| {
             while amount.scale > 0 && amount.digits % 10 == 0 {
-                amount = Self { digits: amount.digits / 10, scale: amount.scale - 1 };
+                amount = Self {
+                    digits: amount.digits / 10,
+                    scale: amount.scale - 1,
+                };
             }
             amount
         };
@@ -46,7 +52,11 @@ impl Amount {
 
     /// Compares by value. Returns `false` if the difference overflows.
     pub fn exceeds(self, other: Self) -> bool {
-        self.checked_add(Self { digits: -other.digits, ..other }).is_some_and(Self::is_positive)
+        self.checked_add(Self {
+            digits: -other.digits,
+            ..other
+        })
+        .is_some_and(Self::is_positive)
     }
 
     pub fn is_positive(self) -> bool {
@@ -54,7 +64,8 @@ impl Amount {
     }
 
     fn at(self, scale: u32) -> Option<i128> {
-        self.digits.checked_mul(10_i128.checked_pow(scale - self.scale)?)
+        self.digits
+            .checked_mul(10_i128.checked_pow(scale - self.scale)?)
     }
 }
 
@@ -69,9 +80,18 @@ impl FromStr for Amount {
         if !(all_digits(whole) && all_digits(part)) || whole.len() + part.len() == 0 {
             return Err(InvalidAmount::NotDecimal);
         }
-        let digits: i128 = format!("{whole}{part}").parse().map_err(|_| InvalidAmount::TooLong)?;
+        let digits: i128 = format!("{whole}{part}")
+            .parse()
+            .map_err(|_| InvalidAmount::TooLong)?;
         let scale = u32::try_from(part.len()).map_err(|_| InvalidAmount::TooLong)?;
-        Ok(Self { digits: if text.starts_with('-') { -digits } else { digits }, scale })
+        Ok(Self {
+            digits: if text.starts_with('-') {
+                -digits
+            } else {
+                digits
+            },
+            scale,
+        })
     }
 }
 
@@ -81,7 +101,11 @@ impl fmt::Display for Amount {
         let digits = format!("{:0>width$}", self.digits.unsigned_abs(), width = scale + 1);
         let (whole, part) = digits.split_at(digits.len() - scale);
         let sign = if self.digits < 0 { "-" } else { "" };
-        if part.is_empty() { write!(f, "{sign}{whole}") } else { write!(f, "{sign}{whole}.{part}") }
+        if part.is_empty() {
+            write!(f, "{sign}{whole}")
+        } else {
+            write!(f, "{sign}{whole}.{part}")
+        }
     }
 }
 
@@ -96,28 +120,57 @@ mod tests {
 
     #[test]
     fn an_amount_keeps_its_digits() {
-        for text in ["0", "12.50", "-0.05", "0.00", "99999999999999999999999999999999999999"] {
+        for text in [
+            "0",
+            "12.50",
+            "-0.05",
+            "0.00",
+            "99999999999999999999999999999999999999",
+        ] {
             assert_eq!(amount(text).to_string(), text);
         }
-        assert_eq!((amount("+.5").to_string(), amount("7.").to_string()), ("0.5".to_owned(), "7".to_owned()));
+        assert_eq!(
+            (amount("+.5").to_string(), amount("7.").to_string()),
+            ("0.5".to_owned(), "7".to_owned())
+        );
     }
 
     #[test]
     fn invalid_decimals_are_refused() {
-        for text in ["", "-", ".", "1e3", "12,50", "NaN", "Infinity", "$5", "1.2.3", "٣"] {
-            assert_eq!(text.parse::<Amount>(), Err(InvalidAmount::NotDecimal), "{text}");
+        for text in [
+            "", "-", ".", "1e3", "12,50", "NaN", "Infinity", "$5", "1.2.3", "٣",
+        ] {
+            assert_eq!(
+                text.parse::<Amount>(),
+                Err(InvalidAmount::NotDecimal),
+                "{text}"
+            );
         }
-        assert_eq!("1".repeat(40).parse::<Amount>(), Err(InvalidAmount::TooLong));
+        assert_eq!(
+            "1".repeat(40).parse::<Amount>(),
+            Err(InvalidAmount::TooLong)
+        );
     }
 
     #[test]
     fn the_same_money_may_be_written_in_several_ways() {
-        for (one, other, same) in
-            [("12.5", "12.50", true), ("0", "-0.00", true), ("100", "1", false), ("1", "1.01", false)]
-        {
-            assert_eq!(amount(one).is_as_much_as(amount(other)), same, "{one} {other}");
+        for (one, other, same) in [
+            ("12.5", "12.50", true),
+            ("0", "-0.00", true),
+            ("100", "1", false),
+            ("1", "1.01", false),
+        ] {
+            assert_eq!(
+                amount(one).is_as_much_as(amount(other)),
+                same,
+                "{one} {other}"
+            );
         }
-        assert!(amount("0.01").is_positive() && !amount("0.00").is_positive() && !amount("-1").is_positive());
+        assert!(
+            amount("0.01").is_positive()
+                && !amount("0.00").is_positive()
+                && !amount("-1").is_positive()
+        );
     }
 
     #[test]

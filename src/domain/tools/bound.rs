@@ -22,7 +22,11 @@ impl Bound {
         };
         // Any value for "now" is enough to check that this is a valid time.
         typed.at(Instant::from_unix_micros(0))?;
-        Ok(Self { text: text.trim().to_owned(), typed, at: OnceCell::new() })
+        Ok(Self {
+            text: text.trim().to_owned(),
+            typed,
+            at: OnceCell::new(),
+        })
     }
 
     /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
@@ -32,7 +36,11 @@ impl Bound {
 
     /// A bound that is resolved already.
     pub fn at(time: Instant) -> Self {
-        Self { text: time.to_string(), typed: TypedTime::Ago(std::time::Duration::ZERO), at: time.into() }
+        Self {
+            text: time.to_string(),
+            typed: TypedTime::Ago(std::time::Duration::ZERO),
+            at: time.into(),
+        }
     }
 
     /// Resolves the bound on the first call and keeps the result, so that all pages and services agree.
@@ -42,8 +50,15 @@ impl Bound {
 
     /// Says how a local time was understood; `None` for a text that means the same in every time zone.
     pub fn local_time_note(&self) -> Option<String> {
-        let at = self.at.get().filter(|_| matches!(self.typed, TypedTime::Local(..)))?;
-        Some(format!("`{}` is local time: {}", self.text, at.rfc3339_local().replace(".000000", "")))
+        let at = self
+            .at
+            .get()
+            .filter(|_| matches!(self.typed, TypedTime::Local(..)))?;
+        Some(format!(
+            "`{}` is local time: {}",
+            self.text,
+            at.rfc3339_local().replace(".000000", "")
+        ))
     }
 }
 
@@ -60,7 +75,11 @@ mod tests {
             let bound = Bound::parse(text).unwrap();
             let fixed = bound.fix(NOW);
             assert_eq!(NOW.since(fixed), Some(Duration::from_secs(3_600)), "{text}");
-            assert_eq!(bound.fix(NOW.saturating_add(Duration::from_secs(60))), fixed, "{text}");
+            assert_eq!(
+                bound.fix(NOW.saturating_add(Duration::from_secs(60))),
+                fixed,
+                "{text}"
+            );
         }
     }
 
@@ -75,7 +94,10 @@ mod tests {
     fn an_endless_bound_is_not_answered_with_a_command_that_changes_something() {
         for text in ["infinity", "-infinity", " Never "] {
             let error = Bound::parse(text).unwrap_err();
-            assert!(error.contains("omit it") && !error.contains("park"), "{text}: {error}");
+            assert!(
+                error.contains("omit it") && !error.contains("park"),
+                "{text}: {error}"
+            );
         }
     }
 }

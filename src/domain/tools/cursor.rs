@@ -99,7 +99,15 @@ mod tests {
 
     #[test]
     fn any_cursor_round_trips_and_is_one_shell_word() {
-        for name in ["", "Orders", "a~b%7E", "List`1[Ä\u{1b}\n]", "$(x) \u{202e}\0'\"", "%", "~~"] {
+        for name in [
+            "",
+            "Orders",
+            "a~b%7E",
+            "List`1[Ä\u{1b}\n]",
+            "$(x) \u{202e}\0'\"",
+            "%",
+            "~~",
+        ] {
             let key = Name(name.to_owned());
             let cursor = Cursor::encode(&key, name).to_string();
             assert!(
@@ -109,6 +117,9 @@ mod tests {
             let read: Cursor = cursor.parse().unwrap();
             assert_eq!(read.decode::<Name>(), Ok((key, name.to_owned())));
         }
-        assert_eq!("a%zz~-5~s".parse::<Cursor>().unwrap().decode::<Name>(), Err(ForeignCursor));
+        assert_eq!(
+            "a%zz~-5~s".parse::<Cursor>().unwrap().decode::<Name>(),
+            Err(ForeignCursor)
+        );
     }
 }

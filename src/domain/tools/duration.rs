@@ -3,7 +3,13 @@
 use std::time::Duration;
 
 /// Lengths in seconds, longest first. A year is 365.25 days, close enough for a glance.
-const UNITS: [(&str, u64); 5] = [("y", 31_557_600), ("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1)];
+const UNITS: [(&str, u64); 5] = [
+    ("y", 31_557_600),
+    ("d", 86_400),
+    ("h", 3_600),
+    ("m", 60),
+    ("s", 1),
+];
 
 /// Formats with at most two adjacent units and drops the rest: `1h 5m`, `14h 5m`, `400ms`.
 pub fn exact(duration: Duration) -> String {
@@ -17,7 +23,9 @@ pub fn coarse(duration: Duration) -> String {
 
 /// Formats in full and as one word, as a flag takes it: `1h5m30s`.
 pub fn argument(duration: Duration) -> String {
-    humantime::format_duration(duration).to_string().replace(' ', "")
+    humantime::format_duration(duration)
+        .to_string()
+        .replace(' ', "")
 }
 
 /// Drops the second unit once the first reaches `alone_from`.

@@ -54,17 +54,27 @@ impl Glob {
     ///
     /// `OrderPlaced` then also matches `Shop.Orders.OrderPlaced, Shop`.
     pub fn with_last_parts(&self) -> Vec<Self> {
-        if self.tokens.iter().any(|token| !matches!(token, Token::Literal(_))) {
+        if self
+            .tokens
+            .iter()
+            .any(|token| !matches!(token, Token::Literal(_)))
+        {
             return vec![self.clone()];
         }
-        let beginnings: [&[Token]; 3] =
-            [&[], &[Token::Many, Token::Literal('.')], &[Token::Many, Token::Literal('+')]];
+        let beginnings: [&[Token]; 3] = [
+            &[],
+            &[Token::Many, Token::Literal('.')],
+            &[Token::Many, Token::Literal('+')],
+        ];
         let ends: [&[Token]; 2] = [&[], &[Token::Literal(','), Token::Many]];
         let around = |before: &[Token], after: &[Token]| Self {
             source: self.source.clone(),
             tokens: [before, &self.tokens, after].concat(),
         };
-        beginnings.iter().flat_map(|before| ends.map(|after| around(before, after))).collect()
+        beginnings
+            .iter()
+            .flat_map(|before| ends.map(|after| around(before, after)))
+            .collect()
     }
 
     pub fn matches_all(&self) -> bool {
@@ -89,7 +99,9 @@ impl Glob {
                     (token, rest) = (token + 1, chars.as_str());
                 }
                 _ => {
-                    let Some((after_many, from)) = retry else { return false };
+                    let Some((after_many, from)) = retry else {
+                        return false;
+                    };
                     let mut longer = from.chars();
                     if longer.next().is_none() {
                         return false;
@@ -129,7 +141,10 @@ impl FromStr for Glob {
             };
             tokens.push(token);
         }
-        Ok(Self { source: source.to_owned(), tokens })
+        Ok(Self {
+            source: source.to_owned(),
+            tokens,
+        })
     }
 }
 
@@ -151,7 +166,10 @@ mod tests {
     #[test]
     fn the_length_of_a_pattern_is_limited() {
         assert!("a".repeat(MAX_PATTERN_BYTES).parse::<Glob>().is_ok());
-        assert_eq!("a".repeat(MAX_PATTERN_BYTES + 1).parse::<Glob>(), Err(InvalidGlob::TooLong));
+        assert_eq!(
+            "a".repeat(MAX_PATTERN_BYTES + 1).parse::<Glob>(),
+            Err(InvalidGlob::TooLong)
+        );
     }
 
     #[test]
@@ -176,9 +194,17 @@ mod tests {
     #[test]
     fn a_type_is_found_by_its_last_parts() {
         let finds = |pattern: &str, name: &str| {
-            glob(pattern).with_last_parts().iter().any(|pattern| pattern.matches(name))
+            glob(pattern)
+                .with_last_parts()
+                .iter()
+                .any(|pattern| pattern.matches(name))
         };
-        for name in ["OrderPlaced", "Shop.OrderPlaced", "Shop.Orders+OrderPlaced", "Shop.OrderPlaced, Shop"] {
+        for name in [
+            "OrderPlaced",
+            "Shop.OrderPlaced",
+            "Shop.Orders+OrderPlaced",
+            "Shop.OrderPlaced, Shop",
+        ] {
             assert!(finds("OrderPlaced", name), "{name}");
         }
         assert!(finds("Orders.OrderPlaced", "Shop.Orders.OrderPlaced"));
@@ -199,7 +225,9 @@ mod tests {
             [] => text.is_empty(),
             ['%', rest @ ..] => (0..=text.len()).any(|skip| like(rest, &text[skip..])),
             ['_', rest @ ..] => !text.is_empty() && like(rest, &text[1..]),
-            ['\\', c, rest @ ..] | [c, rest @ ..] => text.first() == Some(c) && like(rest, &text[1..]),
+            ['\\', c, rest @ ..] | [c, rest @ ..] => {
+                text.first() == Some(c) && like(rest, &text[1..])
+            }
         }
     }
 

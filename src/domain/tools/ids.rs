@@ -18,14 +18,18 @@ impl MalformedId {
 
 /// Reads a UUID in either case, with or without dashes, in braces, or with the prefix `urn:uuid:`.
 pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
-    let malformed = || MalformedId(truncate_width(&escape_terminal(&abbreviate(word)), 80).into_owned());
+    let malformed =
+        || MalformedId(truncate_width(&escape_terminal(&abbreviate(word)), 80).into_owned());
     let mut text = word.trim();
     if let Some((prefix, rest)) = text.split_at_checked(9)
         && prefix.eq_ignore_ascii_case("urn:uuid:")
     {
         text = rest;
     }
-    if let Some(inner) = text.strip_prefix('{').and_then(|text| text.strip_suffix('}')) {
+    if let Some(inner) = text
+        .strip_prefix('{')
+        .and_then(|text| text.strip_suffix('}'))
+    {
         text = inner;
     }
     // Accept only the two plain forms here, so that prefix and braces cannot nest.
@@ -57,7 +61,9 @@ impl ShortId {
     pub fn patterns(&self) -> [String; 2] {
         let digits = &self.digits;
         [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {
-            [20, 16, 12, 8].into_iter().for_each(|at| pattern.insert(at, '-'));
+            [20, 16, 12, 8]
+                .into_iter()
+                .for_each(|at| pattern.insert(at, '-'));
             pattern
         })
     }
@@ -102,7 +108,12 @@ mod tests {
 
     #[test]
     fn other_words_are_refused_and_shown_escaped() {
-        for text in ["", "x", "01980c7e-3f5a-7c11-8a2b-0123456789a", "{{01980c7e3f5a7c118a2b0123456789ab}}"] {
+        for text in [
+            "",
+            "x",
+            "01980c7e-3f5a-7c11-8a2b-0123456789a",
+            "{{01980c7e3f5a7c118a2b0123456789ab}}",
+        ] {
             assert!(parse_uuid(text).is_err(), "{text}");
         }
         let error = parse_uuid("\u{1b}[2J\0").unwrap_err();
@@ -121,16 +132,25 @@ mod tests {
         }
         assert_eq!(
             ShortId::parse("0123456789").unwrap().patterns(),
-            ["01234567-89__-____-____-____________", "________-____-____-____-__0123456789"]
+            [
+                "01234567-89__-____-____-____________",
+                "________-____-____-____-__0123456789"
+            ]
         );
     }
 
     #[test]
     fn the_time_is_read_from_version_7_only() {
-        assert_eq!(uuid_v7_millis(Uuid::parse_str(ID).unwrap()), Some(0x0198_0c7e_3f5a));
+        assert_eq!(
+            uuid_v7_millis(Uuid::parse_str(ID).unwrap()),
+            Some(0x0198_0c7e_3f5a)
+        );
         assert_eq!(uuid_v7_millis(Uuid::nil()), None);
         assert_eq!(uuid_v7_millis(Uuid::max()), None);
-        assert_eq!(uuid_v7_millis(Uuid::parse_str("01980c7e-3f5a-4c11-8a2b-0123456789ab").unwrap()), None);
+        assert_eq!(
+            uuid_v7_millis(Uuid::parse_str("01980c7e-3f5a-4c11-8a2b-0123456789ab").unwrap()),
+            None
+        );
     }
 
     proptest! {

@@ -6,7 +6,9 @@
 use std::fmt;
 use std::time::Duration;
 
-use chrono::{DateTime, Datelike, Local, NaiveDate, NaiveTime, SecondsFormat, TimeDelta, Timelike, Utc};
+use chrono::{
+    DateTime, Datelike, Local, NaiveDate, NaiveTime, SecondsFormat, TimeDelta, Timelike, Utc,
+};
 use serde::{Serialize, Serializer};
 
 use super::duration::{coarse, exact};
@@ -59,9 +61,13 @@ impl Instant {
     /// A time in UTC. The year 0 is 1 BC. Returns `None` for a date that does not exist or does not fit.
     pub fn from_date(year: i64, month: u32, day: u32, time: NaiveTime) -> Option<Self> {
         let cycles = year.checked_sub(PG_EPOCH_YEAR)?.div_euclid(CYCLE_YEARS);
-        let date = NaiveDate::from_ymd_opt(i32::try_from(year - cycles * CYCLE_YEARS).ok()?, month, day)?;
+        let date =
+            NaiveDate::from_ymd_opt(i32::try_from(year - cycles * CYCLE_YEARS).ok()?, month, day)?;
         let in_cycle = date.and_time(time).and_utc().timestamp_micros() - PG_EPOCH_UNIX_MICROS;
-        cycles.checked_mul(CYCLE_MICROS)?.checked_add(in_cycle).map(Self::finite)
+        cycles
+            .checked_mul(CYCLE_MICROS)?
+            .checked_add(in_cycle)
+            .map(Self::finite)
     }
 
     /// Microseconds since 1970-01-01 UTC; `None` for an infinity and beyond the year 294246.
@@ -82,13 +88,18 @@ impl Instant {
 
     /// RFC 3339 in UTC, without the fraction of a second.
     pub fn rfc3339_seconds(self) -> String {
-        self.chrono().map_or_else(|| self.rfc3339(), |time| time.to_rfc3339_opts(SecondsFormat::Secs, true))
+        self.chrono().map_or_else(
+            || self.rfc3339(),
+            |time| time.to_rfc3339_opts(SecondsFormat::Secs, true),
+        )
     }
 
     /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999 stay in UTC.
     pub fn rfc3339_local(self) -> String {
         match self.chrono() {
-            Some(time) => time.with_timezone(&Local).to_rfc3339_opts(SecondsFormat::Micros, false),
+            Some(time) => time
+                .with_timezone(&Local)
+                .to_rfc3339_opts(SecondsFormat::Micros, false),
             None => self.rfc3339(),
         }
     }
@@ -116,7 +127,11 @@ impl Instant {
 
     /// Like [`Instant::relative_to`], for past events. Infinity makes no sense there, so it is printed literally.
     pub fn ago(self, now: Self) -> String {
-        if self == Self::Infinity { self.rfc3339() } else { self.relative_to(now) }
+        if self == Self::Infinity {
+            self.rfc3339()
+        } else {
+            self.relative_to(now)
+        }
     }
 
     /// Like [`Instant::relative_to`], but never drops the second unit: `in 14h 5m`.
@@ -166,7 +181,8 @@ impl Instant {
     }
 
     fn chrono(self) -> Option<DateTime<Utc>> {
-        DateTime::from_timestamp_micros(self.unix_micros()?).filter(|time| (1..=9999).contains(&time.year()))
+        DateTime::from_timestamp_micros(self.unix_micros()?)
+            .filter(|time| (1..=9999).contains(&time.year()))
     }
 }
 
@@ -191,7 +207,10 @@ impl fmt::Display for Instant {
         }
         let (month, day, fraction) = (time.month(), time.day(), time.timestamp_subsec_micros());
         let (hour, minute, second) = (time.hour(), time.minute(), time.second());
-        write!(f, "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z")
+        write!(
+            f,
+            "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z"
+        )
     }
 }
 
@@ -223,10 +242,22 @@ mod tests {
 
     #[test]
     fn known_times_have_their_known_text() {
-        assert_eq!(Instant::from_pg_micros(0).rfc3339(), "2000-01-01T00:00:00.000000Z");
-        assert_eq!(Instant::from_unix_micros(0).rfc3339(), "1970-01-01T00:00:00.000000Z");
-        assert_eq!(Instant::from_unix_micros(-1).rfc3339(), "1969-12-31T23:59:59.999999Z");
-        assert_eq!(Instant::from_unix_micros(951_782_400_000_001).rfc3339(), "2000-02-29T00:00:00.000001Z");
+        assert_eq!(
+            Instant::from_pg_micros(0).rfc3339(),
+            "2000-01-01T00:00:00.000000Z"
+        );
+        assert_eq!(
+            Instant::from_unix_micros(0).rfc3339(),
+            "1970-01-01T00:00:00.000000Z"
+        );
+        assert_eq!(
+            Instant::from_unix_micros(-1).rfc3339(),
+            "1969-12-31T23:59:59.999999Z"
+        );
+        assert_eq!(
+            Instant::from_unix_micros(951_782_400_000_001).rfc3339(),
+            "2000-02-29T00:00:00.000001Z"
+        );
         assert_eq!(NOON.rfc3339(), "2026-11-30T12:00:00.000000Z");
     }
 
@@ -246,8 +277,15 @@ mod tests {
 
     #[test]
     fn the_local_text_is_the_same_moment() {
-        let local = NOON.saturating_add(Duration::from_micros(7)).rfc3339_local();
-        assert_eq!(DateTime::parse_from_rfc3339(&local).unwrap().timestamp_micros(), 1_796_040_000_000_007);
+        let local = NOON
+            .saturating_add(Duration::from_micros(7))
+            .rfc3339_local();
+        assert_eq!(
+            DateTime::parse_from_rfc3339(&local)
+                .unwrap()
+                .timestamp_micros(),
+            1_796_040_000_000_007
+        );
         assert_eq!(Instant::Infinity.rfc3339_local(), "infinity");
     }
 
@@ -262,8 +300,16 @@ mod tests {
         assert_eq!(ago(14 * 3_600 + 300), "14h ago");
         assert_eq!(ago(3 * 86_400), "3d ago");
         assert_eq!(NOON.saturating_add(secs(7_200)).relative_to(NOON), "in 2h");
-        assert_eq!(NOON.saturating_add(secs(14 * 3_600 + 300)).relative_exactly(NOON), "in 14h 5m");
-        assert_eq!(NOON.saturating_add(Duration::from_millis(400)).relative_to(NOON), "now");
+        assert_eq!(
+            NOON.saturating_add(secs(14 * 3_600 + 300))
+                .relative_exactly(NOON),
+            "in 14h 5m"
+        );
+        assert_eq!(
+            NOON.saturating_add(Duration::from_millis(400))
+                .relative_to(NOON),
+            "now"
+        );
         assert_eq!(Instant::Infinity.relative_to(NOON), "never");
         assert_eq!(Instant::Infinity.relative_exactly(NOON), "never");
         assert_eq!(Instant::NegInfinity.relative_to(NOON), "-infinity");
@@ -273,9 +319,19 @@ mod tests {
     fn arithmetic_never_makes_an_infinity_nor_leaves_one() {
         let far = NOON.saturating_add(Duration::MAX);
         assert!(matches!(far, Instant::At(_)));
-        assert!(matches!(NOON.saturating_sub(Duration::MAX).saturating_sub(Duration::MAX), Instant::At(_)));
-        assert_eq!(Instant::Infinity.saturating_sub(Duration::MAX), Instant::Infinity);
-        assert!(matches!(Instant::from_unix_micros(i64::MIN).saturating_add(secs(0)), Instant::At(_)));
+        assert!(matches!(
+            NOON.saturating_sub(Duration::MAX)
+                .saturating_sub(Duration::MAX),
+            Instant::At(_)
+        ));
+        assert_eq!(
+            Instant::Infinity.saturating_sub(Duration::MAX),
+            Instant::Infinity
+        );
+        assert!(matches!(
+            Instant::from_unix_micros(i64::MIN).saturating_add(secs(0)),
+            Instant::At(_)
+        ));
     }
 
     #[test]
@@ -287,8 +343,14 @@ mod tests {
 
     #[test]
     fn json_is_the_text() {
-        assert_eq!(serde_json::to_string(&Instant::Infinity).unwrap(), "\"infinity\"");
-        assert_eq!(serde_json::to_string(&NOON).unwrap(), "\"2026-11-30T12:00:00.000000Z\"");
+        assert_eq!(
+            serde_json::to_string(&Instant::Infinity).unwrap(),
+            "\"infinity\""
+        );
+        assert_eq!(
+            serde_json::to_string(&NOON).unwrap(),
+            "\"2026-11-30T12:00:00.000000Z\""
+        );
     }
 
     proptest! {

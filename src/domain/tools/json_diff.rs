@@ -54,7 +54,10 @@ pub struct Difference {
 ///
 /// Arrays are compared by position, after dropping their common prefix and suffix.
 pub fn differences(left: Side<'_>, right: Side<'_>, numbers: Numbers) -> Vec<Difference> {
-    let mut walk = Walk { numbers, ..Walk::default() };
+    let mut walk = Walk {
+        numbers,
+        ..Walk::default()
+    };
     walk.at(left, right);
     walk.found
 }
@@ -84,12 +87,22 @@ impl Walk {
             let other = right.value.get(key).zip(right.shown.get(key));
             self.within(key.clone(), |walk| match other {
                 Some((other, other_shown)) => {
-                    walk.at(Side { value, shown }, Side { value: other, shown: other_shown });
+                    walk.at(
+                        Side { value, shown },
+                        Side {
+                            value: other,
+                            shown: other_shown,
+                        },
+                    );
                 }
                 None => walk.add_difference(Change::Removed, Some(Side { value, shown }), None),
             });
         }
-        for (key, value) in right.value.iter().filter(|(key, _)| !left.value.contains_key(*key)) {
+        for (key, value) in right
+            .value
+            .iter()
+            .filter(|(key, _)| !left.value.contains_key(*key))
+        {
             let shown = right.shown.get(key).unwrap_or(&Value::Null);
             self.within(key.clone(), |walk| {
                 walk.add_difference(Change::Added, None, Some(Side { value, shown }))
@@ -102,7 +115,10 @@ impl Walk {
         let ahead = pairs().take_while(|(a, b)| self.same(a, b)).count();
         let most = left.value.len().min(right.value.len()) - ahead;
         let from_behind = left.value.iter().rev().zip(right.value.iter().rev());
-        let behind = from_behind.take(most).take_while(|(a, b)| self.same(a, b)).count();
+        let behind = from_behind
+            .take(most)
+            .take_while(|(a, b)| self.same(a, b))
+            .count();
         let side = |of: &Part<'_, Vec<Value>>, at: usize| of.value.len() - behind > at;
         for at in ahead..left.value.len().max(right.value.len()) - behind {
             let (of_left, of_right) = (side(&left, at), side(&right, at));
@@ -130,7 +146,12 @@ impl Walk {
     fn add_difference(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
         let shown = |side: Option<Side<'_>>| side.map(|side| side.shown.clone());
         let (left, right) = (shown(left), shown(right));
-        self.found.push(Difference { path: self.path.clone(), change, left, right });
+        self.found.push(Difference {
+            path: self.path.clone(),
+            change,
+            left,
+            right,
+        });
     }
 }
 
@@ -143,17 +164,26 @@ struct Part<'v, T> {
 
 impl<'v> Part<'v, Vec<Value>> {
     fn element(&self, at: usize) -> Side<'v> {
-        Side { value: &self.value[at], shown: &self.shown[at] }
+        Side {
+            value: &self.value[at],
+            shown: &self.shown[at],
+        }
     }
 }
 
 /// Returns `None` if the value is not an object, or is redacted whole.
 fn object(side: Side<'_>) -> Option<Part<'_, Map<String, Value>>> {
-    Some(Part { value: side.value.as_object()?, shown: side.shown.as_object()? })
+    Some(Part {
+        value: side.value.as_object()?,
+        shown: side.shown.as_object()?,
+    })
 }
 
 fn array(side: Side<'_>) -> Option<Part<'_, Vec<Value>>> {
-    let both = Part { value: side.value.as_array()?, shown: side.shown.as_array()? };
+    let both = Part {
+        value: side.value.as_array()?,
+        shown: side.shown.as_array()?,
+    };
     (both.value.len() == both.shown.len()).then_some(both)
 }
 
@@ -162,11 +192,17 @@ fn same(left: &Value, right: &Value) -> bool {
     match (left, right) {
         (Value::Number(left), Value::Number(right)) => left == right || same_number(left, right),
         (Value::Array(left), Value::Array(right)) => {
-            left.len() == right.len() && left.iter().zip(right).all(|(left, right)| same(left, right))
+            left.len() == right.len()
+                && left
+                    .iter()
+                    .zip(right)
+                    .all(|(left, right)| same(left, right))
         }
         (Value::Object(left), Value::Object(right)) => {
             left.len() == right.len()
-                && left.iter().all(|(key, value)| right.get(key).is_some_and(|other| same(value, other)))
+                && left
+                    .iter()
+                    .all(|(key, value)| right.get(key).is_some_and(|other| same(value, other)))
         }
         _ => left == right,
     }
@@ -182,8 +218,10 @@ fn same_number(left: &Number, right: &Number) -> bool {
 fn decimal(text: &str) -> Option<(bool, String, i64)> {
     let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
     let negative = mantissa.starts_with('-');
-    let (whole, fraction) =
-        mantissa.trim_start_matches('-').split_once('.').unwrap_or((mantissa.trim_start_matches('-'), ""));
+    let (whole, fraction) = mantissa
+        .trim_start_matches('-')
+        .split_once('.')
+        .unwrap_or((mantissa.trim_start_matches('-'), ""));
     let digits = format!("{whole}{fraction}");
     let significant = digits.trim_end_matches('0');
     let zeros = i64::try_from(digits.len() - significant.len()).ok()?;
@@ -192,7 +230,11 @@ fn decimal(text: &str) -> Option<(bool, String, i64)> {
         return Some((false, String::new(), 0));
     }
     let power = exponent.parse::<i64>().ok()?.checked_add(zeros)?;
-    Some((negative, significant.to_owned(), power.checked_sub(i64::try_from(fraction.len()).ok()?)?))
+    Some((
+        negative,
+        significant.to_owned(),
+        power.checked_sub(i64::try_from(fraction.len()).ok()?)?,
+    ))
 }
 
 #[cfg(test)]
@@ -202,22 +244,46 @@ mod tests {
     use serde_json::json;
 
     fn diff(left: &str, right: &str) -> Vec<(String, &'static str, Option<Value>, Option<Value>)> {
-        let (left, right): (Value, Value) =
-            (serde_json::from_str(left).unwrap(), serde_json::from_str(right).unwrap());
-        let side = |value| Side { value, shown: value };
+        let (left, right): (Value, Value) = (
+            serde_json::from_str(left).unwrap(),
+            serde_json::from_str(right).unwrap(),
+        );
+        let side = |value| Side {
+            value,
+            shown: value,
+        };
         differences(side(&left), side(&right), Numbers::ByValue)
             .into_iter()
-            .map(|found| (found.path.join("."), found.change.name(), found.left, found.right))
+            .map(|found| {
+                (
+                    found.path.join("."),
+                    found.change.name(),
+                    found.left,
+                    found.right,
+                )
+            })
             .collect()
     }
 
     #[test]
     fn neither_the_order_of_keys_nor_the_spelling_of_numbers_is_a_difference() {
-        assert_eq!(diff(r#"{"a":1,"b":[{"x":1.50,"y":-0}]}"#, r#"{"b":[{"y":0,"x":15e-1}],"a":1.0}"#), []);
+        assert_eq!(
+            diff(
+                r#"{"a":1,"b":[{"x":1.50,"y":-0}]}"#,
+                r#"{"b":[{"y":0,"x":15e-1}],"a":1.0}"#
+            ),
+            []
+        );
         let long = "1234567890123456789012345678901234567890";
         assert_eq!(diff(long, &format!("{long}.000")), []);
-        assert_eq!(diff(long, "1234567890123456789012345678901234567891").len(), 1);
-        assert_eq!(diff("1e99999999999999999999", "2e99999999999999999999").len(), 1);
+        assert_eq!(
+            diff(long, "1234567890123456789012345678901234567891").len(),
+            1
+        );
+        assert_eq!(
+            diff("1e99999999999999999999", "2e99999999999999999999").len(),
+            1
+        );
         assert_eq!(diff("1", "\"1\"").len(), 1);
         assert_eq!(diff("100", "1").len(), 1);
         assert_eq!(diff("1", "-1").len(), 1);
@@ -226,9 +292,14 @@ mod tests {
     #[test]
     fn numbers_can_be_compared_to_the_digit() {
         let found = |left: &str, right: &str| {
-            let (left, right): (Value, Value) =
-                (serde_json::from_str(left).unwrap(), serde_json::from_str(right).unwrap());
-            let side = |value| Side { value, shown: value };
+            let (left, right): (Value, Value) = (
+                serde_json::from_str(left).unwrap(),
+                serde_json::from_str(right).unwrap(),
+            );
+            let side = |value| Side {
+                value,
+                shown: value,
+            };
             differences(side(&left), side(&right), Numbers::AsWritten).len()
         };
         assert_eq!(
@@ -238,15 +309,26 @@ mod tests {
             ),
             1
         );
-        assert_eq!(found(r#"{"a": 1.0, "b": [2]}"#, r#"{"b": [2], "a": 1.0}"#), 0);
+        assert_eq!(
+            found(r#"{"a": 1.0, "b": [2]}"#, r#"{"b": [2], "a": 1.0}"#),
+            0
+        );
     }
 
     #[test]
     fn each_place_is_added_removed_or_changed() {
         assert_eq!(
-            diff(r#"{"a":{"b":1,"gone":null},"same":true}"#, r#"{"same":true,"a":{"b":"2"},"new":[1]}"#),
+            diff(
+                r#"{"a":{"b":1,"gone":null},"same":true}"#,
+                r#"{"same":true,"a":{"b":"2"},"new":[1]}"#
+            ),
             [
-                ("a.b".to_owned(), "changed", Some(json!(1)), Some(json!("2"))),
+                (
+                    "a.b".to_owned(),
+                    "changed",
+                    Some(json!(1)),
+                    Some(json!("2"))
+                ),
                 ("a.gone".to_owned(), "removed", Some(Value::Null), None),
                 ("new".to_owned(), "added", None, Some(json!([1]))),
             ]
@@ -255,27 +337,49 @@ mod tests {
 
     #[test]
     fn an_inserted_element_does_not_shift_the_others() {
-        assert_eq!(diff("[1,2,3]", "[1,9,2,3]"), [("1".to_owned(), "added", None, Some(json!(9)))]);
-        assert_eq!(diff("[7,1,1]", "[1,1]"), [("0".to_owned(), "removed", Some(json!(7)), None)]);
-        assert_eq!(diff("[1,1]", "[1]"), [("1".to_owned(), "removed", Some(json!(1)), None)]);
+        assert_eq!(
+            diff("[1,2,3]", "[1,9,2,3]"),
+            [("1".to_owned(), "added", None, Some(json!(9)))]
+        );
+        assert_eq!(
+            diff("[7,1,1]", "[1,1]"),
+            [("0".to_owned(), "removed", Some(json!(7)), None)]
+        );
+        assert_eq!(
+            diff("[1,1]", "[1]"),
+            [("1".to_owned(), "removed", Some(json!(1)), None)]
+        );
         let one = diff(r#"[{"a":1},{"a":2}]"#, r#"[{"a":1},{"a":3}]"#);
-        assert_eq!(one, [("1.a".to_owned(), "changed", Some(json!(2)), Some(json!(3)))]);
+        assert_eq!(
+            one,
+            [("1.a".to_owned(), "changed", Some(json!(2)), Some(json!(3)))]
+        );
     }
 
     #[test]
     fn changes_to_redacted_values_are_reported() {
-        let (left, right) =
-            (json!({"token": {"a": 1}, "n": [1, 2]}), json!({"token": {"a": 2}, "n": [1, 3]}));
+        let (left, right) = (
+            json!({"token": {"a": 1}, "n": [1, 2]}),
+            json!({"token": {"a": 2}, "n": [1, 3]}),
+        );
         let shown = json!({"token": "[redacted]", "n": "[redacted]"});
         let found = differences(
-            Side { value: &left, shown: &shown },
-            Side { value: &right, shown: &shown },
+            Side {
+                value: &left,
+                shown: &shown,
+            },
+            Side {
+                value: &right,
+                shown: &shown,
+            },
             Numbers::ByValue,
         );
         let paths: Vec<_> = found.iter().map(|found| found.path.join(".")).collect();
         assert_eq!(paths, ["token", "n"]);
         assert!(
-            found.iter().all(|found| found.left == Some(json!("[redacted]")) && found.left == found.right)
+            found
+                .iter()
+                .all(|found| found.left == Some(json!("[redacted]")) && found.left == found.right)
         );
     }
 

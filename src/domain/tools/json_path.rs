@@ -52,7 +52,10 @@ impl WhereClause {
         let path: Vec<&str> = self.path.iter().map(String::as_str).collect();
         match path[..] {
             ["scope", named] => {
-                let short = SCOPE.iter().find(|(name, _)| *name == named).map_or(named, |(_, short)| short);
+                let short = SCOPE
+                    .iter()
+                    .find(|(name, _)| *name == named)
+                    .map_or(named, |(_, short)| short);
                 vec!["scope", short]
             }
             _ => path,
@@ -96,7 +99,12 @@ impl FromStr for WhereClause {
             }
             let mut chars = rest.chars();
             match chars.next() {
-                Some('=') => return Ok(Self { path, value: chars.as_str().to_owned() }),
+                Some('=') => {
+                    return Ok(Self {
+                        path,
+                        value: chars.as_str().to_owned(),
+                    });
+                }
                 Some('.') => rest = chars.as_str(),
                 Some(c) => return Err(InvalidWhere::Unexpected(c)),
                 None => return Err(InvalidWhere::NoValue),
@@ -161,7 +169,8 @@ mod tests {
     use proptest::prelude::*;
 
     fn read(text: &str) -> Result<(Vec<String>, String), InvalidWhere> {
-        text.parse::<WhereClause>().map(|clause| (clause.path, clause.value))
+        text.parse::<WhereClause>()
+            .map(|clause| (clause.path, clause.value))
     }
 
     #[test]

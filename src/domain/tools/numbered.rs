@@ -17,7 +17,10 @@ pub(in crate::domain) struct Names {
 
 impl Names {
     pub(in crate::domain) fn kebab(&self, number: i32) -> Option<&'static str> {
-        self.entries.iter().find(|entry| entry.0 == number).map(|entry| entry.1)
+        self.entries
+            .iter()
+            .find(|entry| entry.0 == number)
+            .map(|entry| entry.1)
     }
 
     pub(in crate::domain) fn write(&self, number: i32, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -35,8 +38,10 @@ impl Names {
             return Ok(entry.0);
         }
         let lower = text.to_ascii_lowercase();
-        let digits =
-            lower.strip_prefix(self.prefix).and_then(|rest| rest.strip_prefix('-')).unwrap_or(&lower);
+        let digits = lower
+            .strip_prefix(self.prefix)
+            .and_then(|rest| rest.strip_prefix('-'))
+            .unwrap_or(&lower);
         digits.parse().map_err(|_| UnknownName {
             what: self.what,
             names: self.entries.iter().map(|entry| entry.1).collect(),
@@ -45,7 +50,10 @@ impl Names {
 }
 
 fn folded(name: &str) -> String {
-    name.chars().filter(|c| !matches!(c, '-' | '_' | ' ')).map(|c| c.to_ascii_lowercase()).collect()
+    name.chars()
+        .filter(|c| !matches!(c, '-' | '_' | ' '))
+        .map(|c| c.to_ascii_lowercase())
+        .collect()
 }
 
 /// A word that names none of the allowed values; the text lists them.

@@ -14,7 +14,9 @@ const CHARS_PER_COLUMN: usize = 8;
 ///
 /// Backslashes are not escaped, so the result is not reversible.
 pub fn escape_terminal(text: &str) -> Cow<'_, str> {
-    let Some(first) = text.find(is_unsafe) else { return Cow::Borrowed(text) };
+    let Some(first) = text.find(is_unsafe) else {
+        return Cow::Borrowed(text);
+    };
     let (clean, rest) = text.split_at(first);
     let mut escaped = String::with_capacity(text.len() + 16);
     escaped.push_str(clean);
@@ -44,7 +46,11 @@ pub fn escape_lines(text: &str) -> String {
         if harmless {
             escaped.push(c);
         } else {
-            escaped.extend(c.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")));
+            escaped.extend(
+                c.encode_utf16(&mut [0; 2])
+                    .iter()
+                    .map(|unit| format!("\\u{unit:04x}")),
+            );
         }
     }
     escaped
@@ -54,7 +60,8 @@ pub fn escape_lines(text: &str) -> String {
 ///
 /// The two joiners are allowed, because Persian and Indic words need them.
 pub fn contains_control(text: &str) -> bool {
-    text.chars().any(|c| is_unsafe(c) && !matches!(c, '\u{200c}' | '\u{200d}'))
+    text.chars()
+        .any(|c| is_unsafe(c) && !matches!(c, '\u{200c}' | '\u{200d}'))
 }
 
 /// Cuts `text` to `max_width` columns, the last of them an ellipsis where something was cut.
@@ -135,7 +142,11 @@ fn is_unsafe(c: char) -> bool {
 }
 
 /// A count with its noun: `1 row`, `2 rows`.
-pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, one: &str, many: &str) -> String {
+pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(
+    count: N,
+    one: &str,
+    many: &str,
+) -> String {
     format!("{count} {}", if count == N::from(1) { one } else { many })
 }
 
@@ -153,8 +164,14 @@ mod tests {
 
     #[test]
     fn control_characters_are_escaped() {
-        assert_eq!(escape_terminal("a\u{1b}[31mb\r\n\tc\0"), "a\\u{1b}[31mb\\r\\n\\tc\\0");
-        assert_eq!(escape_terminal("\u{9b}2J\u{7f}\u{8}"), "\\u{9b}2J\\u{7f}\\u{8}");
+        assert_eq!(
+            escape_terminal("a\u{1b}[31mb\r\n\tc\0"),
+            "a\\u{1b}[31mb\\r\\n\\tc\\0"
+        );
+        assert_eq!(
+            escape_terminal("\u{9b}2J\u{7f}\u{8}"),
+            "\\u{9b}2J\\u{7f}\\u{8}"
+        );
     }
 
     #[test]
@@ -168,7 +185,14 @@ mod tests {
     #[test]
     fn reasons_may_contain_joiners_but_no_controls() {
         assert!(!contains_control("stuck since the deploy, می\u{200c}خواهم"));
-        for text in ["two\nlines", "tab\there", "\0", "\u{1b}[2J", "\u{202e}txt", "\u{feff}"] {
+        for text in [
+            "two\nlines",
+            "tab\there",
+            "\0",
+            "\u{1b}[2J",
+            "\u{202e}txt",
+            "\u{feff}",
+        ] {
             assert!(contains_control(text), "{text:?}");
         }
     }

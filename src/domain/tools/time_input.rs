@@ -7,8 +7,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use chrono::{
-    DateTime, Datelike, Days, Local, MappedLocalTime, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta,
-    TimeZone,
+    DateTime, Datelike, Days, Local, MappedLocalTime, NaiveDate, NaiveDateTime, NaiveTime,
+    TimeDelta, TimeZone,
 };
 
 use super::instant::Instant;
@@ -19,10 +19,10 @@ const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
 /// The hint for text that is not a time.
-const FORMS: &str =
-    "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
+const FORMS: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
-const SKIPPED: &str = "this local time is skipped by a clock change; use another time, or add a UTC offset";
+const SKIPPED: &str =
+    "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
 /// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local time such
 /// as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
@@ -77,10 +77,14 @@ impl TypedTime {
         if let Self::Local(day, time) = self {
             let local = on_day(day, time, now).ok_or_else(|| {
                 let time = time.format("%H:%M");
-                format!("ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`")
+                format!(
+                    "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
+                )
             })?;
             return match Local.from_local_datetime(&local) {
-                MappedLocalTime::Single(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
+                MappedLocalTime::Single(time) => {
+                    Ok(Instant::from_unix_micros(time.timestamp_micros()))
+                }
                 MappedLocalTime::Ambiguous(first, second) => Err(format!(
                     "this local time occurs twice because of a clock change; use `{}` or `{}`",
                     first.to_rfc3339(),
@@ -92,12 +96,18 @@ impl TypedTime {
         let time = self.saturated(now);
         let fits = matches!(self, Self::At(_)) || (FIRST..=LAST).contains(&time);
         // A saturated time must not reach the database.
-        if fits { Ok(time) } else { Err("out of range; the year must be between 0000 and 9999".to_owned()) }
+        if fits {
+            Ok(time)
+        } else {
+            Err("out of range; the year must be between 0000 and 9999".to_owned())
+        }
     }
 
     /// Fails if this is a local time that a clock change skips.
     pub fn refuse_skipped(self, now: Instant) -> Result<(), String> {
-        let Self::Local(day, time) = self else { return Ok(()) };
+        let Self::Local(day, time) = self else {
+            return Ok(());
+        };
         match on_day(day, time, now).map(|local| Local.from_local_datetime(&local)) {
             Some(MappedLocalTime::None) => Err(SKIPPED.to_owned()),
             _ => Ok(()),
@@ -127,10 +137,12 @@ impl TypedTime {
             // the server and this machine disagree about the date. It then means the first minute after the gap.
             Self::Local(day, time) => {
                 let local = on_day(day, time, now).unwrap_or_default();
-                let mut later =
-                    (0..=24 * 60).filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)));
+                let mut later = (0..=24 * 60)
+                    .filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)));
                 let moment = later.find_map(|local| Local.from_local_datetime(&local).earliest());
-                moment.map_or(now, |time| Instant::from_unix_micros(time.timestamp_micros()))
+                moment.map_or(now, |time| {
+                    Instant::from_unix_micros(time.timestamp_micros())
+                })
             }
         }
     }
@@ -138,9 +150,14 @@ impl TypedTime {
 
 /// Combines day and time, or returns `None` if no day was given.
 fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
-    let now = DateTime::from_timestamp_micros(now.unix_micros()?)?.with_timezone(&Local).naive_local();
+    let now = DateTime::from_timestamp_micros(now.unix_micros()?)?
+        .with_timezone(&Local)
+        .naive_local();
     let today = now.date();
-    let (before, after) = (today.checked_sub_days(Days::new(1))?, today.checked_add_days(Days::new(1))?);
+    let (before, after) = (
+        today.checked_sub_days(Days::new(1))?,
+        today.checked_add_days(Days::new(1))?,
+    );
     let date = match day {
         Day::Date(date) => date,
         Day::Yesterday => before,
@@ -177,7 +194,9 @@ impl FromStr for TypedTime {
         if is_endless(text) {
             return Err("an infinite time can't be used as a limit; omit it".to_owned());
         }
-        let ahead = text.strip_prefix('+').or_else(|| lower.starts_with("in ").then(|| &text[3..]));
+        let ahead = text
+            .strip_prefix('+')
+            .or_else(|| lower.starts_with("in ").then(|| &text[3..]));
         if let Some(duration) = ahead {
             return parse_duration(duration).map(Self::Ahead);
         }
@@ -195,20 +214,31 @@ impl FromStr for TypedTime {
 fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     let clock = |text: &str| {
         let formats = ["%H:%M", "%H:%M:%S%.f"];
-        formats.iter().find_map(|format| NaiveTime::parse_from_str(text.trim(), format).ok())
+        formats
+            .iter()
+            .find_map(|format| NaiveTime::parse_from_str(text.trim(), format).ok())
     };
     if let Some(time) = clock(lower) {
         return Ok(Some(TypedTime::Local(Day::Unsaid, time)));
     }
-    let names = [("yesterday", Day::Yesterday), ("today", Day::Today), ("tomorrow", Day::Tomorrow)];
-    let named = names.iter().find_map(|(name, day)| Some((*day, lower.strip_prefix(name)?)));
-    let Some((day, time)) = named.or(date(lower)?.map(|(date, rest)| (Day::Date(date), rest))) else {
+    let names = [
+        ("yesterday", Day::Yesterday),
+        ("today", Day::Today),
+        ("tomorrow", Day::Tomorrow),
+    ];
+    let named = names
+        .iter()
+        .find_map(|(name, day)| Some((*day, lower.strip_prefix(name)?)));
+    let Some((day, time)) = named.or(date(lower)?.map(|(date, rest)| (Day::Date(date), rest)))
+    else {
         return Ok(None);
     };
     let time = if time.is_empty() {
         Some(NaiveTime::MIN)
     } else {
-        time.trim_start_matches(',').strip_prefix([' ', 't']).and_then(clock)
+        time.trim_start_matches(',')
+            .strip_prefix([' ', 't'])
+            .and_then(clock)
     };
     Ok(time.map(|time| TypedTime::Local(day, time)))
 }
@@ -222,13 +252,23 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
         // Reject two-digit years.
         found.filter(|(date, _)| date.year() >= 1_000)
     };
-    let sure = ["%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%d %B %Y", "%d. %B %Y", "%B %d, %Y", "%B %d %Y"];
+    let sure = [
+        "%Y-%m-%d",
+        "%Y/%m/%d",
+        "%Y.%m.%d",
+        "%d %B %Y",
+        "%d. %B %Y",
+        "%B %d, %Y",
+        "%B %d %Y",
+    ];
     if let Some(found) = sure.into_iter().find_map(read) {
         return Ok(Some(found));
     }
-    for [day_first, month_first] in
-        [["%d.%m.%Y", "%m.%d.%Y"], ["%d/%m/%Y", "%m/%d/%Y"], ["%d-%m-%Y", "%m-%d-%Y"]]
-    {
+    for [day_first, month_first] in [
+        ["%d.%m.%Y", "%m.%d.%Y"],
+        ["%d/%m/%Y", "%m/%d/%Y"],
+        ["%d-%m-%Y", "%m-%d-%Y"],
+    ] {
         match (read(day_first), read(month_first)) {
             (Some((one, _)), Some((other, _))) if one != other => {
                 return Err(format!("ambiguous time; use `{one}` or `{other}`"));
@@ -242,7 +282,9 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
 
 fn is_endless(text: &str) -> bool {
     let endless = ["infinity", "-infinity", "+infinity", "never", "forever"];
-    endless.iter().any(|word| text.trim().eq_ignore_ascii_case(word))
+    endless
+        .iter()
+        .any(|word| text.trim().eq_ignore_ascii_case(word))
 }
 
 /// Suggests a correction for an invalid time.
@@ -311,8 +353,14 @@ mod tests {
             ("-2h", "use `+2h` or `2h ago`"),
             ("22:00", "use `today 22:00`, `yesterday 22:00`"),
             ("24:00", "not a time"),
-            ("12/01/2026", "ambiguous time; use `2026-01-12` or `2026-12-01`"),
-            ("03.04.2026 10:00", "ambiguous time; use `2026-04-03` or `2026-03-04`"),
+            (
+                "12/01/2026",
+                "ambiguous time; use `2026-01-12` or `2026-12-01`",
+            ),
+            (
+                "03.04.2026 10:00",
+                "ambiguous time; use `2026-04-03` or `2026-03-04`",
+            ),
             ("22.12.26", "`22:00`, `yesterday`, `2026-12-22 22:00`"),
             ("10pm", "not a time"),
             ("yesterdays", "not a time"),
@@ -332,10 +380,14 @@ mod tests {
     #[test]
     fn a_time_without_an_offset_is_local() {
         // NOW in the local time zone.
-        let here = DateTime::from_timestamp_micros(1_796_040_000_000_000).unwrap().with_timezone(&Local);
+        let here = DateTime::from_timestamp_micros(1_796_040_000_000_000)
+            .unwrap()
+            .with_timezone(&Local);
         let shown = |time: Instant| {
             let time = DateTime::from_timestamp_micros(time.unix_micros().unwrap()).unwrap();
-            time.with_timezone(&Local).format("%Y-%m-%d %H:%M:%S").to_string()
+            time.with_timezone(&Local)
+                .format("%Y-%m-%d %H:%M:%S")
+                .to_string()
         };
         let day = |days: i64| (here.date_naive() + chrono::TimeDelta::days(days)).to_string();
         for (text, expected) in [
@@ -358,12 +410,21 @@ mod tests {
         let (minute, past) = (chrono::TimeDelta::minutes(1), |day| {
             move |text: &str| text.parse::<TypedTime>().unwrap().on(day).at(NOW).unwrap()
         });
-        let [before, after] = [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
+        let [before, after] =
+            [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
         assert!(
-            past(Day::Last)(&before) < NOW && NOW.since(past(Day::Last)(&before)).unwrap().as_secs() < 120
+            past(Day::Last)(&before) < NOW
+                && NOW.since(past(Day::Last)(&before)).unwrap().as_secs() < 120
         );
         assert!(past(Day::Last)(&after) < NOW && parse_coming_time(&before, NOW).unwrap() > NOW);
-        assert!(parse_coming_time(&after, NOW).unwrap().since(NOW).unwrap().as_secs() < 120);
+        assert!(
+            parse_coming_time(&after, NOW)
+                .unwrap()
+                .since(NOW)
+                .unwrap()
+                .as_secs()
+                < 120
+        );
     }
 
     #[test]

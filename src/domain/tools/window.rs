@@ -37,9 +37,18 @@ impl Window {
     /// `None` unless both times are finite and `since` is the earlier one.
     pub fn new(since: Instant, until: Instant) -> Option<Self> {
         until.since(since).filter(|length| !length.is_zero())?;
-        let whole = Self { since, until, step: Duration::ZERO, edges: Vec::new() };
+        let whole = Self {
+            since,
+            until,
+            step: Duration::ZERO,
+            edges: Vec::new(),
+        };
         let (step, inner) = whole.round_times(PERIODS, 0);
-        Some(Self { step, edges: [vec![since], inner, vec![until]].concat(), ..whole })
+        Some(Self {
+            step,
+            edges: [vec![since], inner, vec![until]].concat(),
+            ..whole
+        })
     }
 
     pub fn length(&self) -> Duration {
@@ -52,9 +61,15 @@ impl Window {
         let least = self.length().as_secs().div_ceil(60 * most);
         let minutes = ROUND_MINUTES.into_iter().find(|round| *round >= least);
         let step = Duration::from_secs(60 * minutes.unwrap_or(least.next_multiple_of(1440)));
-        let on_clock = self.since.unix_micros().unwrap_or(0).saturating_add(i64::from(offset) * 1_000_000);
+        let on_clock = self
+            .since
+            .unix_micros()
+            .unwrap_or(0)
+            .saturating_add(i64::from(offset) * 1_000_000);
         let past = on_clock.rem_euclid(i64::try_from(step.as_micros()).unwrap_or(i64::MAX));
-        let first = self.since.saturating_add(step - Duration::from_micros(past.unsigned_abs()));
+        let first = self
+            .since
+            .saturating_add(step - Duration::from_micros(past.unsigned_abs()));
         let times = std::iter::successors(Some(first), |time| Some(time.saturating_add(step)));
         (step, times.take_while(|time| *time < self.until).collect())
     }
@@ -66,7 +81,11 @@ impl Window {
 
     /// Adds up counts, each with the number of its period.
     pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> Series {
-        let mut series = Series { before: 0, periods: vec![0; self.edges.len() - 1], after: 0 };
+        let mut series = Series {
+            before: 0,
+            periods: vec![0; self.edges.len() - 1],
+            after: 0,
+        };
         for (period, count) in counts {
             match period {
                 0 => series.before += count,
@@ -90,8 +109,16 @@ mod tests {
     fn a_window_has_its_beginning_and_not_its_end() {
         let window = Window::new(at(30), at(180)).unwrap();
         assert_eq!(window.edges, [30, 60, 120, 180].map(at));
-        let series = window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
-        assert_eq!(series, Series { before: 1, periods: vec![1, 2, 0], after: 1 });
+        let series =
+            window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
+        assert_eq!(
+            series,
+            Series {
+                before: 1,
+                periods: vec![1, 2, 0],
+                after: 1
+            }
+        );
         assert!(Window::new(at(30), at(30)).is_none());
         assert!(Window::new(at(7), at(2_000_000_000)).unwrap().edges.len() <= 50);
     }

@@ -174,17 +174,19 @@ impl MessageTrace {
     pub fn message_type(&self) -> Option<&str> {
         let work = self.work.iter().find_map(|row| row.message_type.as_deref());
         let dead = self.dead.iter().map(|row| row.letter.message_type.as_str());
-        work.or_else(|| self.event.as_ref().map(|event| event.event_type.as_str())).or_else(|| {
-            let mut named = dead.filter(|name| *name != "perspective_event");
-            named.next()
-        })
+        work.or_else(|| self.event.as_ref().map(|event| event.event_type.as_str()))
+            .or_else(|| {
+                let mut named = dead.filter(|name| *name != "perspective_event");
+                named.next()
+            })
     }
 
     /// Its stream, from the first place that knows it.
     pub fn stream_id(&self) -> Option<Uuid> {
         let work = self.work.iter().find_map(|row| row.stream_id);
         let dead = self.dead.iter().find_map(|row| row.letter.stream_id);
-        work.or(dead).or_else(|| self.event.as_ref().map(|event| event.stream_id))
+        work.or(dead)
+            .or_else(|| self.event.as_ref().map(|event| event.stream_id))
     }
 
     /// The id of the message's own event, or of the one that it refers to.

@@ -24,12 +24,24 @@ pub struct Entry {
 }
 
 impl Entry {
-    fn new(time: impl Into<Option<Instant>>, what: &'static str, detail: impl Into<String>) -> Self {
-        Self { time: time.into(), what, detail: detail.into(), id: None }
+    fn new(
+        time: impl Into<Option<Instant>>,
+        what: &'static str,
+        detail: impl Into<String>,
+    ) -> Self {
+        Self {
+            time: time.into(),
+            what,
+            detail: detail.into(),
+            id: None,
+        }
     }
 
     fn of(self, id: impl Into<Option<Uuid>>) -> Self {
-        Self { id: id.into(), ..self }
+        Self {
+            id: id.into(),
+            ..self
+        }
     }
 }
 
@@ -39,7 +51,9 @@ impl MessageTrace {
         let mut entries = Vec::new();
         self.arrival(&mut entries);
         self.work.iter().for_each(|row| work_row(row, &mut entries));
-        self.dead.iter().for_each(|row| self.dead_letter(row, &mut entries));
+        self.dead
+            .iter()
+            .for_each(|row| self.dead_letter(row, &mut entries));
         self.schedules(&mut entries);
         self.consumers(&mut entries);
         self.operations(&mut entries);
@@ -57,9 +71,9 @@ impl MessageTrace {
             entries.push(Entry::new(seen.first_seen_at, "first seen", detail));
         }
         if let Some(event) = &self.event {
-            let place = event
-                .version
-                .map_or_else(String::new, |version| format!("version {version} of its stream, "));
+            let place = event.version.map_or_else(String::new, |version| {
+                format!("version {version} of its stream, ")
+            });
             let stamp = match event.commit_sequence {
                 Some(sequence) => format!("commit {sequence}"),
                 None => "no commit sequence, so projections can't see it".to_owned(),
@@ -69,7 +83,11 @@ impl MessageTrace {
                 (false, true) => "body deleted, which is normal for an ephemeral event",
                 (false, false) => "BODY MISSING",
             };
-            let entry = Entry::new(event.created_at, "event stored", format!("{place}{stamp}, {body}"));
+            let entry = Entry::new(
+                event.created_at,
+                "event stored",
+                format!("{place}{stamp}, {body}"),
+            );
             entries.push(entry.of(event.event_id));
         }
     }
@@ -87,7 +105,11 @@ impl MessageTrace {
             Some(instance) => format!(" by instance {instance}"),
             None => String::new(),
         };
-        let error = letter.error_text.as_deref().map(first_line).unwrap_or("no error text");
+        let error = letter
+            .error_text
+            .as_deref()
+            .map(first_line)
+            .unwrap_or("no error text");
         entries.push(
             Entry::new(
                 letter.dead_lettered_at,
@@ -99,9 +121,17 @@ impl MessageTrace {
             )
             .of(id),
         );
-        if let Some(time) = row.last_recovery_at.filter(|time| Some(*time) != letter.recovered_at) {
+        if let Some(time) = row
+            .last_recovery_at
+            .filter(|time| Some(*time) != letter.recovered_at)
+        {
             entries.push(
-                Entry::new(time, "recovery began", format!("attempt {}", letter.recovery_attempts)).of(id),
+                Entry::new(
+                    time,
+                    "recovery began",
+                    format!("attempt {}", letter.recovery_attempts),
+                )
+                .of(id),
             );
         }
         if let Some(time) = letter.recovered_at {
@@ -127,30 +157,46 @@ impl MessageTrace {
                 3 => "was triggered early".to_owned(),
                 other => format!("has status {other}"),
             };
-            let error =
-                run.error.as_deref().map(|error| format!(": {}", first_line(error))).unwrap_or_default();
+            let error = run
+                .error
+                .as_deref()
+                .map(|error| format!(": {}", first_line(error)))
+                .unwrap_or_default();
             let detail = format!("run {} of the schedule {status}{error}", run.run_id);
             entries.push(Entry::new(run.fired_at, "schedule fired", detail).of(run.schedule_id));
         }
         if let Some(schedule) = &self.schedule {
-            let paused = if schedule.status == 1 { ", but it is paused" } else { "" };
+            let paused = if schedule.status == 1 {
+                ", but it is paused"
+            } else {
+                ""
+            };
             let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
-            entries
-                .push(Entry::new(schedule.next_fire_at, "schedule fires", detail).of(schedule.schedule_id));
+            entries.push(
+                Entry::new(schedule.next_fire_at, "schedule fires", detail)
+                    .of(schedule.schedule_id),
+            );
         }
     }
 
     fn consumers(&self, entries: &mut Vec<Entry>) {
         for receptor in &self.receptors {
-            let error =
-                receptor.error.as_deref().map(|error| format!(": {}", first_line(error))).unwrap_or_default();
+            let error = receptor
+                .error
+                .as_deref()
+                .map(|error| format!(": {}", first_line(error)))
+                .unwrap_or_default();
             let detail = format!(
                 "{}, status {}, attempt {}{error}",
                 receptor.receptor_name, receptor.status, receptor.attempts
             );
             entries.push(Entry::new(receptor.started_at, "receptor started", detail));
             if let Some(time) = receptor.completed_at {
-                entries.push(Entry::new(time, "receptor done", receptor.receptor_name.clone()));
+                entries.push(Entry::new(
+                    time,
+                    "receptor done",
+                    receptor.receptor_name.clone(),
+                ));
             }
         }
         for cursor in &self.cursors {
@@ -161,19 +207,36 @@ impl MessageTrace {
                 (Some(_), Some(_)) => "hasn't reached this event",
                 (Some(_), None) => "is at an unknown position relative to this event",
             };
-            let rewinding = if cursor.rewinding { ", flagged for rewind" } else { "" };
-            let error =
-                cursor.error.as_deref().map(|error| format!(": {}", first_line(error))).unwrap_or_default();
+            let rewinding = if cursor.rewinding {
+                ", flagged for rewind"
+            } else {
+                ""
+            };
+            let error = cursor
+                .error
+                .as_deref()
+                .map(|error| format!(": {}", first_line(error)))
+                .unwrap_or_default();
             let detail = format!("{} {place}{rewinding}{error}", cursor.perspective_name);
-            entries
-                .push(Entry::new(cursor.processed_at, "projection moved", detail).of(cursor.last_event_id));
+            entries.push(
+                Entry::new(cursor.processed_at, "projection moved", detail)
+                    .of(cursor.last_event_id),
+            );
         }
     }
 
     fn operations(&self, entries: &mut Vec<Entry>) {
         for item in &self.operations {
-            let ticket = item.ticket.as_deref().map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
-            let outcome = item.message.as_deref().map(|message| format!(" ({message})")).unwrap_or_default();
+            let ticket = item
+                .ticket
+                .as_deref()
+                .map(|ticket| format!(" [{ticket}]"))
+                .unwrap_or_default();
+            let outcome = item
+                .message
+                .as_deref()
+                .map(|message| format!(" ({message})"))
+                .unwrap_or_default();
             let detail = format!(
                 "{} {} by {}: {}{ticket}{outcome}",
                 item.action, item.result, item.actor, item.reason
@@ -190,17 +253,29 @@ fn work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         (None, None, Some(perspective)) => format!("projection {perspective}"),
         (None, None, None) => row.table.to_string(),
     };
-    let what = if row.table == crate::domain::tables::WorkTable::Inbox { "received" } else { "queued" };
+    let what = if row.table == crate::domain::tables::WorkTable::Inbox {
+        "received"
+    } else {
+        "queued"
+    };
     entries.push(Entry::new(row.created_at, what, place.clone()).of(row.message_id));
     if let Some(time) = row.lease_expiry {
         entries.push(Entry::new(time, "lease ends", place.clone()).of(row.instance_id));
     }
     if let Some(time) = row.scheduled_for {
-        let what = if time == Instant::Infinity { "parked" } else { "not before" };
+        let what = if time == Instant::Infinity {
+            "parked"
+        } else {
+            "not before"
+        };
         entries.push(Entry::new(time, what, place.clone()).of(row.message_id));
     }
     if let Some(time) = row.processed_at {
-        let what = if row.was_refused() { "refused" } else { "processed" };
+        let what = if row.was_refused() {
+            "refused"
+        } else {
+            "processed"
+        };
         entries.push(Entry::new(time, what, place).of(row.message_id));
     }
 }

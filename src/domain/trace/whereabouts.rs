@@ -15,34 +15,61 @@ impl MessageTrace {
     /// Describes each place where the message is now.
     pub fn places(&self) -> Vec<String> {
         let mut places: Vec<String> = self.work.iter().map(place).collect();
-        let unrecovered = self.dead.iter().filter(|row| row.letter.recovered_at.is_none()).count();
+        let unrecovered = self
+            .dead
+            .iter()
+            .filter(|row| row.letter.recovered_at.is_none())
+            .count();
         match (self.dead.len(), unrecovered) {
             (0, _) => {}
-            (all, open) => places.push(format!("{} ({open} unrecovered)", count(all, "dead letter"))),
+            (all, open) => places.push(format!(
+                "{} ({open} unrecovered)",
+                count(all, "dead letter")
+            )),
         }
         if self.event.is_some() {
             places.push("event store".to_owned());
         }
         places.extend(self.unread().cloned());
         if places.is_empty() {
-            places.push("no longer in any table; queue rows are deleted once they are processed".to_owned());
+            places.push(
+                "no longer in any table; queue rows are deleted once they are processed".to_owned(),
+            );
         }
         places
     }
 
     /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn next(&self, now: Instant, service: &str) -> Vec<String> {
-        let work = self.work.iter().map(|row| format!("{}: {}", name(row), self.next_of(row, now, service)));
-        let dead = self.dead.iter().filter(|row| row.letter.recovered_at.is_none()).map(|row| {
-            let letter = &row.letter;
-            let next = letter.next(self.recovery);
-            format!("dead letter {}: {}", letter.dead_letter_id, letter.outlook(next, Some(service)))
-        });
+        let work = self
+            .work
+            .iter()
+            .map(|row| format!("{}: {}", name(row), self.next_of(row, now, service)));
+        let dead = self
+            .dead
+            .iter()
+            .filter(|row| row.letter.recovered_at.is_none())
+            .map(|row| {
+                let letter = &row.letter;
+                let next = letter.next(self.recovery);
+                format!(
+                    "dead letter {}: {}",
+                    letter.dead_letter_id,
+                    letter.outlook(next, Some(service))
+                )
+            });
         let unread = self.unread().map(|what| format!("unknown: {what}"));
         let mut next: Vec<String> = work.chain(dead).chain(unread).collect();
         if next.is_empty() {
             let never_ran = self.dead.iter().any(Incarnation::never_ran);
-            next.push(format!("nothing; {}", if never_ran { NEVER_RAN } else { "it is not in any queue" }));
+            next.push(format!(
+                "nothing; {}",
+                if never_ran {
+                    NEVER_RAN
+                } else {
+                    "it is not in any queue"
+                }
+            ));
         }
         next
     }
@@ -51,16 +78,26 @@ impl MessageTrace {
     pub fn next_command(&self, service: &str) -> Option<String> {
         let row = self.work.iter().find(|row| row.processed_at.is_none())?;
         let (command, what) = if row.state_missing {
-            (self.command("retry", row, ""), "creates its missing state row")
+            (
+                self.command("retry", row, ""),
+                "creates its missing state row",
+            )
         } else {
-            (command!("stream blocked {}", row.message_id), "explains why it is waiting and what you can do")
+            (
+                command!("stream blocked {}", row.message_id),
+                "explains why it is waiting and what you can do",
+            )
         };
         Some(format!("next: {} {what}", command.of(service)))
     }
 
     /// The newest dead letter from which the message could be requeued.
     pub fn open_dead_letter(&self) -> Option<Uuid> {
-        let letter = &self.dead.iter().find(|row| row.letter.recovered_at.is_none())?.letter;
+        let letter = &self
+            .dead
+            .iter()
+            .find(|row| row.letter.recovered_at.is_none())?
+            .letter;
         (letter.next(self.recovery) != Next::InQueue).then_some(letter.dead_letter_id)
     }
 
@@ -86,8 +123,15 @@ impl MessageTrace {
                     command("promote", "")
                 ),
                 guarded => {
-                    let flag = if guarded.is_some() { " --break-at-most-once" } else { "" };
-                    format!("nothing; it is parked until someone runs {}", command("unpark", flag))
+                    let flag = if guarded.is_some() {
+                        " --break-at-most-once"
+                    } else {
+                        ""
+                    };
+                    format!(
+                        "nothing; it is parked until someone runs {}",
+                        command("unpark", flag)
+                    )
                 }
             };
         }
@@ -100,7 +144,11 @@ impl MessageTrace {
         }
         // Such a lease counts as running, but nothing ever ends it.
         if let (Some(holder), None) = (row.instance_id, row.lease_expiry) {
-            let steal = if self.live.contains(&holder) { " --steal" } else { "" };
+            let steal = if self.live.contains(&holder) {
+                " --steal"
+            } else {
+                ""
+            };
             return format!(
                 "nothing; instance {holder} has a lease on it that never expires (run {} to clear it)",
                 command("release-lease", steal)
@@ -127,7 +175,8 @@ impl MessageTrace {
         match row.scheduled_for.filter(|time| *time > now) {
             Some(time) => {
                 let failed = row.status.contains(MessageStatus::FAILED);
-                let why = explain(row.tries(), failed, row.scheduled_for, now).sentence(row.tries(), now);
+                let why =
+                    explain(row.tries(), failed, row.scheduled_for, now).sentence(row.tries(), now);
                 format!("it can run {} ({why}){death}", time.relative_exactly(now))
             }
             None => {
@@ -138,7 +187,9 @@ impl MessageTrace {
                         command("retry", " --reset-attempts")
                     ),
                     false => {
-                        format!("an instance will run it unless its stream is stuck (check with {look})")
+                        format!(
+                            "an instance will run it unless its stream is stuck (check with {look})"
+                        )
                     }
                 }
             }
@@ -148,8 +199,17 @@ impl MessageTrace {
     /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
     fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> Command {
         let id = row.message_id;
-        let several = self.work.iter().filter(|other| other.message_id == id).count() > 1;
-        let table = if several { format!(" --table {}", row.table.name()) } else { String::new() };
+        let several = self
+            .work
+            .iter()
+            .filter(|other| other.message_id == id)
+            .count()
+            > 1;
+        let table = if several {
+            format!(" --table {}", row.table.name())
+        } else {
+            String::new()
+        };
         command!("{verb} {id}{flags}{table}")
     }
 }
@@ -170,9 +230,15 @@ fn place(row: &WorkRow) -> String {
     } else {
         "waiting"
     };
-    let failures =
-        row.failures.map(|failures| format!(", {}", count(failures, "failure"))).unwrap_or_default();
-    format!("{} ({state}, {}{failures})", name(row), count(row.attempts, "attempt"))
+    let failures = row
+        .failures
+        .map(|failures| format!(", {}", count(failures, "failure")))
+        .unwrap_or_default();
+    format!(
+        "{} ({state}, {}{failures})",
+        name(row),
+        count(row.attempts, "attempt")
+    )
 }
 
 fn name(row: &WorkRow) -> String {
@@ -183,6 +249,10 @@ fn name(row: &WorkRow) -> String {
 }
 
 fn count<N: TryInto<i64> + Copy + std::fmt::Display>(number: N, noun: &str) -> String {
-    let plural = if number.try_into().is_ok_and(|number| number == 1) { "" } else { "s" };
+    let plural = if number.try_into().is_ok_and(|number| number == 1) {
+        ""
+    } else {
+        "s"
+    };
     format!("{number} {noun}{plural}")
 }

@@ -30,7 +30,9 @@ pub async fn make(
             };
         }
     }
-    let Callee::Command(command) = &call.what else { return Ok(Ok(Effect::Made)) };
+    let Callee::Command(command) = &call.what else {
+        return Ok(Ok(Effect::Made));
+    };
     let key = begin.key.id().to_string();
     let version = begin.saga.version.as_deref().unwrap_or_default();
     let places = [(REPAIR_KEY, key.as_str()), (VERSION, version)];

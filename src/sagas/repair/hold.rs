@@ -77,7 +77,9 @@ pub async fn look(
                 }
                 pending.rows.push(entry.message_id);
             }
-            Some(Decoded::Read(EntryContent::DeadLetter(letter))) if comes_back(&letter, recovery) => {
+            Some(Decoded::Read(EntryContent::DeadLetter(letter)))
+                if comes_back(&letter, recovery) =>
+            {
                 pending.letters.push(letter.dead_letter_id);
             }
             Some(Decoded::Unreadable(odd)) => return refused("messages-unknown", odd.to_string()),
@@ -93,7 +95,10 @@ pub async fn look(
 
 /// Whether the row will advance the saga by itself, now or later.
 fn advances_saga(row: &WorkRow) -> bool {
-    row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.parked() && !row.state_missing
+    row.table != WorkTable::Perspective
+        && row.processed_at.is_none()
+        && !row.parked()
+        && !row.state_missing
 }
 
 /// Whether the service may put a dead letter back by itself.
@@ -108,10 +113,20 @@ pub struct Held(Vec<(Uuid, Action, Vec<Uuid>)>);
 
 /// The messages that an earlier attempt still holds.
 pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held> {
-    let held = context.store.read(async |tx| repairs::held_by(tx, operation).await).await?;
-    let action = |name: &str| Action::ALL.iter().copied().find(|action| action.name() == name);
+    let held = context
+        .store
+        .read(async |tx| repairs::held_by(tx, operation).await)
+        .await?;
+    let action = |name: &str| {
+        Action::ALL
+            .iter()
+            .copied()
+            .find(|action| action.name() == name)
+    };
     Ok(Held(
-        held.into_iter().filter_map(|one| Some((one.operation_id, action(&one.action)?, one.ids))).collect(),
+        held.into_iter()
+            .filter_map(|one| Some((one.operation_id, action(&one.action)?, one.ids)))
+            .collect(),
     ))
 }
 
@@ -123,8 +138,16 @@ impl Held {
     /// Says how many messages each operation holds, and where to see them.
     pub fn warnings(&self) -> Vec<String> {
         let warning = |(operation, _, ids): &(Uuid, Action, Vec<Uuid>)| {
-            let messages = if ids.len() == 1 { "message" } else { "messages" };
-            format!("held {} saga {messages}; see {}", ids.len(), command!("audit show {operation}"))
+            let messages = if ids.len() == 1 {
+                "message"
+            } else {
+                "messages"
+            };
+            format!(
+                "held {} saga {messages}; see {}",
+                ids.len(),
+                command!("audit show {operation}")
+            )
         };
         self.0.iter().map(warning).collect()
     }
@@ -135,7 +158,10 @@ impl Held {
             let released = match undo::Options::new(operation, action) {
                 Some(options) => {
                     // Undoing the hold must restore these messages even if their streams have earlier dead letters.
-                    let release = Undoing::new(undo::Options { checks_earlier_letters: false, ..options });
+                    let release = Undoing::new(undo::Options {
+                        checks_earlier_letters: false,
+                        ..options
+                    });
                     as_part(context, &release, ids, whole).await.map(drop)
                 }
                 None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
@@ -158,20 +184,42 @@ pub async fn hold(
     held: &mut Held,
     whole: &Request,
 ) -> Result<Option<Refusal>> {
-    let author = || Author::with_text(context, format!("{}: {}", whole.action.name(), whole.reason));
+    let author = || {
+        Author::with_text(
+            context,
+            format!("{}: {}", whole.action.name(), whole.reason),
+        )
+    };
     let (rows_author, letters_author) = (author()?, author()?);
     let rows = if pending.generation.is_some() {
-        let options = PromoteOptions { generation: pending.generation.clone(), ..PromoteOptions::default() };
-        held.add(context, &Promoting::new(rows_author, options, Guards::default()), &pending.rows, whole)
-            .await
+        let options = PromoteOptions {
+            generation: pending.generation.clone(),
+            ..PromoteOptions::default()
+        };
+        held.add(
+            context,
+            &Promoting::new(rows_author, options, Guards::default()),
+            &pending.rows,
+            whole,
+        )
+        .await
     } else {
         // Accept that the service may delete a parked row, because the record keeps a copy of it.
-        let retention = RetentionFlag { accept_deletion: true };
-        let parking = Parking::new(Moment::none(), retention, ResetFlag::default(), Guards::default());
+        let retention = RetentionFlag {
+            accept_deletion: true,
+        };
+        let parking = Parking::new(
+            Moment::none(),
+            retention,
+            ResetFlag::default(),
+            Guards::default(),
+        );
         held.add(context, &parking, &pending.rows, whole).await
     };
     let letters = Holding {
-        options: HoldOptions { until_deploy: false },
+        options: HoldOptions {
+            until_deploy: false,
+        },
         guard: DispositionGuard::default(),
         handover: Handover::new(HandoverGuard::default(), &context.settings),
         author: letters_author,
@@ -202,7 +250,8 @@ impl Held {
             return Ok(());
         }
         let settled = as_part(context, verb, ids.to_vec(), whole).await?;
-        self.0.insert(0, (settled.operation_id, verb.action(), ids.to_vec()));
+        self.0
+            .insert(0, (settled.operation_id, verb.action(), ids.to_vec()));
         Ok(())
     }
 }

@@ -22,8 +22,8 @@ use crate::domain::change::Outcome;
 use crate::domain::printed::command;
 use crate::domain::saga::Standing;
 use crate::domain::saga::repair::{
-    Effect, Key, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, Result as Judged, State, is_late,
-    judge,
+    Effect, Key, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, Result as Judged,
+    State, is_late, judge,
 };
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
@@ -60,12 +60,19 @@ struct AttemptResult {
 
 impl AttemptResult {
     fn refused(refusal: Refusal) -> Self {
-        Self { refusal: Some(refusal), ..Self::default() }
+        Self {
+            refusal: Some(refusal),
+            ..Self::default()
+        }
     }
 
     /// `None` if the repair was not started.
     fn state(&self) -> Option<State> {
-        let refused = self.refusal.as_ref().and(self.tried).map(|_| State::Refused);
+        let refused = self
+            .refusal
+            .as_ref()
+            .and(self.tried)
+            .map(|_| State::Refused);
         self.judged.as_ref().map(|judged| judged.state).or(refused)
     }
 }
@@ -86,7 +93,12 @@ pub async fn run(
             match attempt(
                 context,
                 task,
-                AttemptContext { key: &key, request: &request, planned: None, revision: None },
+                AttemptContext {
+                    key: &key,
+                    request: &request,
+                    planned: None,
+                    revision: None,
+                },
                 questions,
             )
             .await
@@ -121,7 +133,12 @@ pub async fn run_planned(
             attempt(
                 context,
                 task,
-                AttemptContext { key: &key, request, planned: Some(&by), revision },
+                AttemptContext {
+                    key: &key,
+                    request,
+                    planned: Some(&by),
+                    revision,
+                },
                 questions,
             )
             .await?
@@ -129,9 +146,10 @@ pub async fn run_planned(
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
     match &attempted.refusal {
-        Some(refusal) if attempted.tried.is_none() => {
-            Err(Error::conflict(format!("nothing was changed: {}", refusal.why)))
-        }
+        Some(refusal) if attempted.tried.is_none() => Err(Error::conflict(format!(
+            "nothing was changed: {}",
+            refusal.why
+        ))),
         _ => end(context, task, &key, request, true, &attempted).await,
     }
 }
@@ -164,9 +182,16 @@ async fn end(
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
     let by = changes::bulk::by(request);
-    context.store.end_repair(request, key.id(), result, &outcome, &by, planned).await?;
+    context
+        .store
+        .end_repair(request, key.id(), result, &outcome, &by, planned)
+        .await?;
     context.store.progress().under_way(None);
-    Ok(Repaired { operation_id: request.operation_id, state: attempted.state(), outcome })
+    Ok(Repaired {
+        operation_id: request.operation_id,
+        state: attempted.state(),
+        outcome,
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -186,20 +211,31 @@ async fn attempt(
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
     context.store.progress().under_way(Some(Unfinished::Repair));
-    let AttemptContext { key, request, planned, .. } = this;
+    let AttemptContext {
+        key,
+        request,
+        planned,
+        ..
+    } = this;
     let ids = [key.saga_id.clone()];
     let (mut known, needs_approval) = context
         .store
         .read(async |tx| {
             let environment = request.actor.environment.as_deref();
             let needs_approval = approvals::needed(tx, request.action, environment).await?;
-            Ok((repairs::of_sagas(tx, &key.saga, Some(&ids)).await?, needs_approval))
+            Ok((
+                repairs::of_sagas(tx, &key.saga, Some(&ids)).await?,
+                needs_approval,
+            ))
         })
         .await?;
     // Check this first. Otherwise our schema would refuse to record an effect that has already happened.
     if needs_approval && planned.is_none() {
         let why = format!("the policy requires approval for {}", request.action.name());
-        return Ok(AttemptResult::refused(Refusal::new("awaiting-approval", why)));
+        return Ok(AttemptResult::refused(Refusal::new(
+            "awaiting-approval",
+            why,
+        )));
     }
     let mut held = Held::default();
     // We got the lock, so the session that began an interrupted repair is gone. Take over the messages that it held.
@@ -210,7 +246,15 @@ async fn attempt(
             cut_off = true;
         } else {
             let other = known.remove(at).key;
-            abandon(context, request, other, State::Refused, CUT_OFF, std::mem::take(&mut held)).await?;
+            abandon(
+                context,
+                request,
+                other,
+                State::Refused,
+                CUT_OFF,
+                std::mem::take(&mut held),
+            )
+            .await?;
         }
     }
     let mut attempted = match task.before(&known, key.id()) {
@@ -269,7 +313,10 @@ async fn abandon(
     held: Held,
 ) -> Result<()> {
     held.release(context, request).await;
-    context.store.let_go_of_repair(request, key, left, why).await
+    context
+        .store
+        .let_go_of_repair(request, key, left, why)
+        .await
 }
 
 /// Checks whether an earlier attempt succeeded, without repeating it.
@@ -279,14 +326,22 @@ async fn confirm(
     begun: &RecordedRepair,
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
-    let why = || begun.why.clone().unwrap_or_else(|| "can't tell how far the last attempt got".to_owned());
+    let why = || {
+        begun
+            .why
+            .clone()
+            .unwrap_or_else(|| "can't tell how far the last attempt got".to_owned())
+    };
     let effect = match begun.state {
         State::Made => Effect::Made,
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
         _ => Effect::Unknown(why()),
     };
     let attempted = judge_effect(context, task, &effect, begun.started_at, questions).await?;
-    Ok(AttemptResult { tried: Some(begun.operation_id), ..attempted })
+    Ok(AttemptResult {
+        tried: Some(begun.operation_id),
+        ..attempted
+    })
 }
 
 /// Probes, records the start, and runs the effect. A compensation first holds the pending messages and probes again.
@@ -294,7 +349,12 @@ async fn confirm(
 async fn make(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    AttemptContext { key, request, planned, revision }: AttemptContext<'_>,
+    AttemptContext {
+        key,
+        request,
+        planned,
+        revision,
+    }: AttemptContext<'_>,
     begun: Option<&RecordedRepair>,
     held: &mut Held,
     questions: &mut Questions,
@@ -310,17 +370,29 @@ async fn make(
         Err(refusal) => return Ok(AttemptResult::refused(refusal)),
     };
     let mut attempted = AttemptResult {
-        before: questions.ask_all(context, task.definition, &key.saga_id).await?,
+        before: questions
+            .ask_all(context, task.definition, &key.saga_id)
+            .await?,
         ..AttemptResult::default()
     };
-    let begin = RepairAttempt { key, saga: task.saga, definition: task.definition, before: begun, planned };
+    let begin = RepairAttempt {
+        key,
+        saga: task.saga,
+        definition: task.definition,
+        before: begun,
+        planned,
+    };
     if task.proposal(&attempted.before) == Some(Proposal::NotUndone) {
         return record_not_undone(context, task, begin, request, attempted.before).await;
     }
     let mut pending = Pending::default();
     attempted.refusal = task.objection(&attempted.before);
     if attempted.refusal.is_none() && task.repair == Repair::Compensate {
-        match context.store.read(async |tx| hold::look(tx, task.definition, task.saga).await).await? {
+        match context
+            .store
+            .read(async |tx| hold::look(tx, task.definition, task.saga).await)
+            .await?
+        {
             Ok(found) => pending = found,
             Err(refusal) => attempted.refusal = Some(refusal),
         }
@@ -330,7 +402,12 @@ async fn make(
     }
     // Record the start before holding anything, so that the next attempt finds what a crash leaves behind.
     attempted.refusal = match context.store.start_repair(request, begin).await {
-        Err(error) if !matches!(error.status(), ExitStatus::Unavailable | ExitStatus::Declined) => {
+        Err(error)
+            if !matches!(
+                error.status(),
+                ExitStatus::Unavailable | ExitStatus::Declined
+            ) =>
+        {
             Some(Refusal::new("not-possible", error.with_causes()))
         }
         started => started?,
@@ -344,7 +421,9 @@ async fn make(
         attempted.refusal = hold::hold(context, &pending, held, request).await?;
         if attempted.refusal.is_none() {
             // Messages that were in flight during the first probe have arrived by now, or are held.
-            attempted.before = questions.ask_all(context, task.definition, &key.saga_id).await?;
+            attempted.before = questions
+                .ask_all(context, task.definition, &key.saga_id)
+                .await?;
             attempted.refusal = task.objection(&attempted.before);
         }
         if attempted.refusal.is_some() {
@@ -354,9 +433,16 @@ async fn make(
     match effect::make(context, begin, call, request).await? {
         Ok(effect) => {
             let after = judge_effect(context, task, &effect, started_at, questions).await?;
-            Ok(AttemptResult { tried: attempted.tried, before: attempted.before, ..after })
+            Ok(AttemptResult {
+                tried: attempted.tried,
+                before: attempted.before,
+                ..after
+            })
         }
-        Err(refusal) => Ok(AttemptResult { refusal: Some(refusal), ..attempted }),
+        Err(refusal) => Ok(AttemptResult {
+            refusal: Some(refusal),
+            ..attempted
+        }),
     }
 }
 
@@ -370,11 +456,21 @@ async fn record_not_undone(
     before: Vec<ParticipantAnswer>,
 ) -> Result<AttemptResult> {
     if let Some(refusal) = context.store.start_repair(request, begin).await? {
-        return Ok(AttemptResult { refusal: Some(refusal), before, ..AttemptResult::default() });
+        return Ok(AttemptResult {
+            refusal: Some(refusal),
+            before,
+            ..AttemptResult::default()
+        });
     }
     let why = "the service's own compensation did not finish in time".to_owned();
     let standing = task.definition.standing(task.saga);
-    let judged = judge(task.repair, &Effect::Failed(why), Some(standing), &before, true);
+    let judged = judge(
+        task.repair,
+        &Effect::Failed(why),
+        Some(standing),
+        &before,
+        true,
+    );
     Ok(AttemptResult {
         judged: Some(judged),
         tried: Some(request.operation_id),
@@ -391,9 +487,14 @@ async fn judge_effect(
     started_at: Instant,
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
-    let replies = questions.ask_all(context, task.definition, &task.saga.saga_id).await?;
+    let replies = questions
+        .ask_all(context, task.definition, &task.saga.saga_id)
+        .await?;
     let ids = [task.saga.saga_id.clone()];
-    let found = context.store.read(async |tx| sagas::find(tx, task.definition, &ids).await).await;
+    let found = context
+        .store
+        .read(async |tx| sagas::find(tx, task.definition, &ids).await)
+        .await;
     let now = context.store.server_now().unwrap_or_else(|| context.now());
     let found = match found {
         Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
@@ -407,5 +508,10 @@ async fn judge_effect(
     };
     let late = is_late(started_at, task.definition.settle, now);
     let judged = judge(task.repair, effect, standing, &replies, late);
-    Ok(AttemptResult { judged: Some(judged), after: replies, version, ..AttemptResult::default() })
+    Ok(AttemptResult {
+        judged: Some(judged),
+        after: replies,
+        version,
+        ..AttemptResult::default()
+    })
 }

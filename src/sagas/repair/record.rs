@@ -70,7 +70,11 @@ pub(super) fn request(
     why: &ActionReason,
 ) -> Result<Request> {
     // Policies tell a job's repairs from a person's by the action. `audit list` finds them under both names.
-    let action = if matches!(task.by, By::Job { .. }) { Action::Reconcile } else { task.repair.action() };
+    let action = if matches!(task.by, By::Job { .. }) {
+        Action::Reconcile
+    } else {
+        task.repair.action()
+    };
     let options = task.recorded(key);
     Ok(Request {
         selection: options.selection(),
@@ -82,8 +86,10 @@ pub(super) fn request(
 
 pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> Outcome {
     let answers = |replies: &[ParticipantAnswer]| -> Value {
-        let answers: BTreeMap<&str, String> =
-            replies.iter().map(|reply| (reply.probe.as_str(), reply.answer.to_string())).collect();
+        let answers: BTreeMap<&str, String> = replies
+            .iter()
+            .map(|reply| (reply.probe.as_str(), reply.answer.to_string()))
+            .collect();
         json!(answers)
     };
     let state = attempted.state();
@@ -120,7 +126,13 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
 }
 
 fn sentence(task: &Task<'_>, judged: &Judged) -> String {
-    let list = |names: &[String]| if names.is_empty() { "nothing".to_owned() } else { names.join(", ") };
+    let list = |names: &[String]| {
+        if names.is_empty() {
+            "nothing".to_owned()
+        } else {
+            names.join(", ")
+        }
+    };
     let (undone, remains) = (list(&judged.undone), list(&judged.remains));
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
@@ -138,8 +150,12 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
 /// The exit code: 1 if a repair failed, 3 if one is unconfirmed or only some were made, 6 if all were skipped.
 pub fn status(results: &[ItemResult]) -> ExitStatus {
     let any = |wanted| results.contains(&wanted);
-    match (any(ItemResult::Failed), any(ItemResult::Pending), any(ItemResult::Done), any(ItemResult::Skipped))
-    {
+    match (
+        any(ItemResult::Failed),
+        any(ItemResult::Pending),
+        any(ItemResult::Done),
+        any(ItemResult::Skipped),
+    ) {
         (true, ..) => ExitStatus::Failed,
         (false, true, ..) | (false, false, true, true) => ExitStatus::Partial,
         (false, false, false, true) => ExitStatus::Conflict,
@@ -151,10 +167,13 @@ pub fn status(results: &[ItemResult]) -> ExitStatus {
 pub fn not_one(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
         [] => Error::not_found(format!("no configured saga has the id {saga_id}")),
-        [kind, others @ ..] if others.iter().all(|other| other == kind) => {
-            Error::conflict(format!("the saga.{kind} query returned several rows for {saga_id}"))
-        }
-        kinds => Error::usage(format!("{saga_id} matches several sagas: {}", kinds.join(", ")))
-            .hint("choose one with `--saga`"),
+        [kind, others @ ..] if others.iter().all(|other| other == kind) => Error::conflict(
+            format!("the saga.{kind} query returned several rows for {saga_id}"),
+        ),
+        kinds => Error::usage(format!(
+            "{saga_id} matches several sagas: {}",
+            kinds.join(", ")
+        ))
+        .hint("choose one with `--saga`"),
     }
 }

@@ -57,7 +57,10 @@ impl Task<'_> {
         };
         let (name, repair) = (&self.definition.name, self.repair);
         call.as_ref().ok_or_else(|| {
-            Refusal::new("not-configured", format!("the configuration has no [saga.{name}.{repair}]"))
+            Refusal::new(
+                "not-configured",
+                format!("the configuration has no [saga.{name}.{repair}]"),
+            )
         })
     }
 
@@ -67,8 +70,15 @@ impl Task<'_> {
 
     /// What the policy proposes given these answers. `None` if a person decides.
     pub(super) fn proposal(&self, replies: &[ParticipantAnswer]) -> Option<Proposal> {
-        let By::Job { policy, overdue } = self.by else { return None };
-        Some(self.definition.propose(policy, self.definition.standing(self.saga), overdue, replies))
+        let By::Job { policy, overdue } = self.by else {
+            return None;
+        };
+        Some(self.definition.propose(
+            policy,
+            self.definition.standing(self.saga),
+            overdue,
+            replies,
+        ))
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
@@ -77,18 +87,28 @@ impl Task<'_> {
         if let Some(proposal) = self.proposal(replies) {
             return match proposal {
                 Proposal::Make(repair) if repair == self.repair => None,
-                Proposal::Make(_) | Proposal::NotUndone => {
-                    Some(Refusal::new("moved", "the participants' answers have changed"))
-                }
+                Proposal::Make(_) | Proposal::NotUndone => Some(Refusal::new(
+                    "moved",
+                    "the participants' answers have changed",
+                )),
                 Proposal::Wait(why) | Proposal::Human(why) => Some(Refusal::new("not-proved", why)),
             };
         }
         if replies.is_empty() {
-            let why = format!("saga.{} has no probe to confirm the result", self.definition.name);
+            let why = format!(
+                "saga.{} has no probe to confirm the result",
+                self.definition.name
+            );
             return Some(Refusal::new("not-configured", why));
         }
-        if let Some((silent, why)) = replies.iter().find_map(|reply| Some((reply, reply.answer.why()?))) {
-            return Some(Refusal::new("not-proved", format!("{} is inconclusive: {why}", silent.probe)));
+        if let Some((silent, why)) = replies
+            .iter()
+            .find_map(|reply| Some((reply, reply.answer.why()?)))
+        {
+            return Some(Refusal::new(
+                "not-proved",
+                format!("{} is inconclusive: {why}", silent.probe),
+            ));
         }
         match self.repair {
             Repair::Compensate if standing == Standing::Compensating && !self.again() => {
@@ -97,16 +117,21 @@ impl Task<'_> {
             }
             Repair::Compensate
                 if standing.terminal() == Some(true)
-                    && replies.iter().all(|reply| reply.answer == Answer::NotDurable) =>
+                    && replies
+                        .iter()
+                        .all(|reply| reply.answer == Answer::NotDurable) =>
             {
                 Some(Refusal::new("nothing-left", NOTHING_LEFT))
             }
             Repair::Compensate => None,
-            Repair::Complete if standing.terminal() == Some(true) => {
-                Some(Refusal::new("at-its-end", format!("it has already ended ({standing})")))
-            }
+            Repair::Complete if standing.terminal() == Some(true) => Some(Refusal::new(
+                "at-its-end",
+                format!("it has already ended ({standing})"),
+            )),
             Repair::Complete => unproved(replies).map(|answer| {
-                let why = format!("can't confirm that every effect happened exactly once: one is {answer}");
+                let why = format!(
+                    "can't confirm that every effect happened exactly once: one is {answer}"
+                );
                 Refusal::new("not-proved", why)
             }),
         }
@@ -122,14 +147,18 @@ impl Task<'_> {
         let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
             known.iter().partition(|one| one.key == key);
         // An interrupted repair is no obstacle, because the holder of the lock abandons it.
-        if let Some(other) = others.iter().find(|other| other.state.is_open() && !other.is_cut_off()) {
+        if let Some(other) = others
+            .iter()
+            .find(|other| other.state.is_open() && !other.is_cut_off())
+        {
             let (repair, invariant, state) = (other.repair, &other.invariant, other.state.name());
             return refused(
                 "other-repair",
                 format!("another repair is open for this saga: {repair} for {invariant}, {state}"),
             );
         }
-        let same = |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
+        let same =
+            |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
         if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
             let (actor, invariant) = (&other.actor, &other.invariant);
             let why = format!(
@@ -137,7 +166,9 @@ impl Task<'_> {
             );
             return refused("repaired", why);
         }
-        let Some(own) = own.first().copied() else { return Ok(None) };
+        let Some(own) = own.first().copied() else {
+            return Ok(None);
+        };
         match own.next() {
             Next::Nothing => refused(
                 "repaired",
@@ -149,7 +180,10 @@ impl Task<'_> {
             ),
             Next::Human if matches!(self.by, By::Job { .. }) => {
                 let why = own.why.as_deref().unwrap_or("it failed");
-                refused(own.state.name(), format!("{why}; it must be finished manually"))
+                refused(
+                    own.state.name(),
+                    format!("{why}; it must be finished manually"),
+                )
             }
             _ => Ok(Some(own)),
         }

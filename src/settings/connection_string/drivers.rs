@@ -21,20 +21,29 @@ const NAMES: &[(&[&str], &str)] = &[
     (&["password", "pwd", "psw"], "password"),
     (&["passfile"], "passfile"),
     (&["options"], "options"),
-    (&["timeout", "connecttimeout", "logintimeout"], "connect_timeout"),
+    (
+        &["timeout", "connecttimeout", "logintimeout"],
+        "connect_timeout",
+    ),
     (&["applicationname"], "application_name"),
     (&["clientencoding"], "client_encoding"),
     (&["sslmode"], "sslmode"),
     (&["ssl"], "ssl"),
     (&["rootcertificate", "sslrootcert"], "sslrootcert"),
-    (&["sslcertificate", "clientcertificate", "sslcert"], "sslcert"),
+    (
+        &["sslcertificate", "clientcertificate", "sslcert"],
+        "sslcert",
+    ),
     (&["sslkey", "clientcertificatekey"], "sslkey"),
     (&["sslpassword"], "sslpassword"),
     (&["sslnegotiation"], "sslnegotiation"),
     (&["channelbinding"], "channel_binding"),
     (&["gssencryptionmode", "gssencmode"], "gssencmode"),
     (&["requireauth"], "require_auth"),
-    (&["targetsessionattributes", "targetservertype"], "target_session_attrs"),
+    (
+        &["targetsessionattributes", "targetservertype"],
+        "target_session_attrs",
+    ),
     (&["loadbalancehosts"], "load_balance_hosts"),
     (&["searchpath", "currentschema"], "search_path"),
 ];
@@ -102,26 +111,41 @@ const IGNORED: &[&str] = &[
 
 /// Returns `None` for an unknown parameter.
 pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
-    let name: String = name.chars().filter(|letter| *letter != ' ').collect::<String>().to_lowercase();
+    let name: String = name
+        .chars()
+        .filter(|letter| *letter != ' ')
+        .collect::<String>()
+        .to_lowercase();
     match (name.as_str(), value.to_lowercase().as_str()) {
         ("integratedsecurity" | "checkcertificaterevocation", "false") => {
             return Some(DriverParameter::Nothing);
         }
         ("integratedsecurity", _) => {
-            return Some(DriverParameter::Unsupported("log in with a password or a token"));
+            return Some(DriverParameter::Unsupported(
+                "log in with a password or a token",
+            ));
         }
         ("checkcertificaterevocation", _) => {
-            return Some(DriverParameter::Unsupported("remove it; revocation lists are not checked"));
+            return Some(DriverParameter::Unsupported(
+                "remove it; revocation lists are not checked",
+            ));
         }
         // This JDBC factory verifies against the system's authorities, as we do without a root certificate.
-        ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => return Some(DriverParameter::Nothing),
+        ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => {
+            return Some(DriverParameter::Nothing);
+        }
         _ => {}
     }
     if IGNORED.contains(&name.as_str()) {
         return Some(DriverParameter::Nothing);
     }
-    let (_, parameter) = NAMES.iter().find(|(names, _)| names.contains(&name.as_str()))?;
-    Some(DriverParameter::Parameter(parameter, word(parameter, value)))
+    let (_, parameter) = NAMES
+        .iter()
+        .find(|(names, _)| names.contains(&name.as_str()))?;
+    Some(DriverParameter::Parameter(
+        parameter,
+        word(parameter, value),
+    ))
 }
 
 /// Converts a keyword value to libpq's spelling.
@@ -132,14 +156,21 @@ fn word(parameter: &str, value: &str) -> String {
         ("sslmode", "verifyfull") => "verify-full",
         ("target_session_attrs", "master") => "primary",
         ("target_session_attrs", "slave" | "secondary") => "standby",
-        ("target_session_attrs", "preferslave" | "prefersecondary" | "preferstandby") => "prefer-standby",
+        ("target_session_attrs", "preferslave" | "prefersecondary" | "preferstandby") => {
+            "prefer-standby"
+        }
         ("target_session_attrs", "preferprimary") => "prefer-primary",
         ("target_session_attrs", "readwrite") => "read-write",
         ("target_session_attrs", "readonly") => "read-only",
         ("load_balance_hosts", "true") => "random",
         ("load_balance_hosts", "false") => "disable",
         (
-            "ssl" | "sslmode" | "sslnegotiation" | "channel_binding" | "gssencmode" | "target_session_attrs",
+            "ssl"
+            | "sslmode"
+            | "sslnegotiation"
+            | "channel_binding"
+            | "gssencmode"
+            | "target_session_attrs",
             word,
         ) => word,
         _ => value,

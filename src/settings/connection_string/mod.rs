@@ -31,22 +31,37 @@ impl ConnectionString {
     /// Reads a string in any of its forms. `origin` is for messages.
     pub fn parse(text: &str, origin: &Origin) -> Result<Self> {
         let text = unwrapped(text);
-        let parameters = Parameters { origin, found: BTreeMap::new(), of_driver: false };
+        let parameters = Parameters {
+            origin,
+            found: BTreeMap::new(),
+            of_driver: false,
+        };
         if let Some(rest) = text.strip_prefix("jdbc:postgresql://") {
             return url::read_jdbc(rest, parameters);
         }
         match text.split_once("://") {
             Some(("postgres" | "postgresql", rest)) => url::read(rest, parameters),
-            Some((scheme, _)) if !scheme.contains('=') => Err(parameters.invalid("is not a PostgreSQL URL")),
+            Some((scheme, _)) if !scheme.contains('=') => {
+                Err(parameters.invalid("is not a PostgreSQL URL"))
+            }
             _ if text.contains('=') => pairs::read(text, parameters),
             _ => Err(parameters.invalid("is neither a URL nor `key=value` pairs")),
         }
-        .map_err(|error| if error.hints().is_empty() { error.hint(write_as_url()) } else { error })
+        .map_err(|error| {
+            if error.hints().is_empty() {
+                error.hint(write_as_url())
+            } else {
+                error
+            }
+        })
     }
 
     /// An empty value counts as unset.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.parameters.get(name).map(Secret::reveal).filter(|value| !value.is_empty())
+        self.parameters
+            .get(name)
+            .map(Secret::reveal)
+            .filter(|value| !value.is_empty())
     }
 
     /// Logs in as another user, without the password of the one that the string names.
@@ -68,8 +83,15 @@ impl ConnectionString {
 
     /// Builds a connection string from a section of the service file.
     pub fn of_lines(lines: impl IntoIterator<Item = (String, String)>) -> Self {
-        let parameters = lines.into_iter().map(|(name, value)| (name, Secret::new(value))).collect();
-        Self { parameters, separator: "` and `", of_driver: false }
+        let parameters = lines
+            .into_iter()
+            .map(|(name, value)| (name, Secret::new(value)))
+            .collect();
+        Self {
+            parameters,
+            separator: "` and `",
+            of_driver: false,
+        }
     }
 }
 
@@ -95,7 +117,9 @@ struct Parameters<'a> {
 impl Parameters<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
         if self.found.contains_key(name) {
-            return Err(self.invalid(&format!("sets `{name}` twice")).hint("keep one of them"));
+            return Err(self
+                .invalid(&format!("sets `{name}` twice"))
+                .hint("keep one of them"));
         }
         self.found.insert(name.to_owned(), Secret::new(value));
         Ok(())
@@ -106,13 +130,19 @@ impl Parameters<'_> {
         match self.found.get("ssl").map(Secret::reveal) {
             Some("true") => {
                 self.found.remove("ssl");
-                self.found.entry("sslmode".to_owned()).or_insert_with(|| Secret::new(mode_of_ssl));
+                self.found
+                    .entry("sslmode".to_owned())
+                    .or_insert_with(|| Secret::new(mode_of_ssl));
             }
             // The drivers still prefer TLS in this case, which is our default too.
             Some("false") if self.of_driver => drop(self.found.remove("ssl")),
             _ => {}
         }
-        ConnectionString { parameters: self.found, separator, of_driver: self.of_driver }
+        ConnectionString {
+            parameters: self.found,
+            separator,
+            of_driver: self.of_driver,
+        }
     }
 
     fn invalid(&self, what: &str) -> Error {

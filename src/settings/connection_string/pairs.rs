@@ -6,8 +6,15 @@ use crate::error::Result;
 use crate::settings::parameters;
 
 /// Parameters whose values may contain spaces in the .NET form.
-const WITH_SPACES: [&str; 7] =
-    ["password", "options", "application_name", "passfile", "sslrootcert", "sslcert", "sslkey"];
+const WITH_SPACES: [&str; 7] = [
+    "password",
+    "options",
+    "application_name",
+    "passfile",
+    "sslrootcert",
+    "sslcert",
+    "sslkey",
+];
 
 /// Names that may contain spaces, unless they look like further libpq parameters.
 const NAMES_WITH_SPACES: [&str; 3] = ["dbname", "user", "search_path"];
@@ -22,7 +29,11 @@ struct Fault {
 
 impl Fault {
     fn syntax(what: &str, behind: Option<String>) -> Self {
-        Self { what: what.to_owned(), behind, remedy: None }
+        Self {
+            what: what.to_owned(),
+            behind,
+            remedy: None,
+        }
     }
 
     /// Names the parameter, unless it may be the rest of a password that lacks its quotes.
@@ -33,7 +44,9 @@ impl Fault {
                 Some(DriverParameter::Parameter("password" | "sslpassword", _))
             )
         };
-        let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
+        let is_plain = name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
         match is_plain && !behind.as_deref().is_some_and(is_password) {
             true => Self {
                 what: format!("an unknown parameter `{name}`"),
@@ -47,18 +60,37 @@ impl Fault {
 
 pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString> {
     let (fault, quoting) = match (parse_dotnet(text), parse_libpq(text)) {
-        (Ok(pairs), _) => return collect(pairs, Parameters { of_driver: text.contains(';'), ..found }, ";"),
+        (Ok(pairs), _) => {
+            return collect(
+                pairs,
+                Parameters {
+                    of_driver: text.contains(';'),
+                    ..found
+                },
+                ";",
+            );
+        }
         (_, Ok(pairs)) => return collect(pairs, found, " "),
-        (Err(fault), Err(_)) if text.contains(';') => {
-            (fault, "use double quotes around a value that contains `;`, as in Password=\"..\"")
-        }
-        (_, Err(fault)) => {
-            (fault, "use single quotes around a value that contains spaces, as in password='..'")
-        }
+        (Err(fault), Err(_)) if text.contains(';') => (
+            fault,
+            "use double quotes around a value that contains `;`, as in Password=\"..\"",
+        ),
+        (_, Err(fault)) => (
+            fault,
+            "use single quotes around a value that contains spaces, as in password='..'",
+        ),
     };
-    let Fault { what, behind, remedy } = fault;
-    let place = behind.map(|name| format!(" after `{name}`")).unwrap_or_default();
-    Err(found.invalid(&format!("has {what}{place}")).hint(remedy.unwrap_or(quoting)))
+    let Fault {
+        what,
+        behind,
+        remedy,
+    } = fault;
+    let place = behind
+        .map(|name| format!(" after `{name}`"))
+        .unwrap_or_default();
+    Err(found
+        .invalid(&format!("has {what}{place}"))
+        .hint(remedy.unwrap_or(quoting)))
 }
 
 fn collect(
@@ -87,13 +119,16 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
         let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
         let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim();
-        let (value, quoted, after) = dotnet_value(after).ok_or_else(|| fault("an unclosed quote"))?;
+        let (value, quoted, after) =
+            dotnet_value(after).ok_or_else(|| fault("an unclosed quote"))?;
         match drivers::meaning(name, &value) {
             Some(DriverParameter::Parameter(parameter, value)) => {
                 let is_name = NAMES_WITH_SPACES.contains(&parameter) && !value.contains('=');
-                let is_list = parameter == "host" && value.split(',').all(|host| !host.trim().contains(' '));
+                let is_list =
+                    parameter == "host" && value.split(',').all(|host| !host.trim().contains(' '));
                 let is_text = WITH_SPACES.contains(&parameter);
-                let may_have_spaces = quoted || (text.contains(';') && (is_name || is_list || is_text));
+                let may_have_spaces =
+                    quoted || (text.contains(';') && (is_name || is_list || is_text));
                 if !may_have_spaces && value.contains(char::is_whitespace) {
                     return Err(fault("a value with a space"));
                 }
@@ -102,7 +137,11 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
             Some(DriverParameter::Nothing) => {}
             Some(DriverParameter::Unsupported(remedy)) => {
                 let what = format!("an unsupported parameter `{name}`");
-                return Err(Fault { what, behind: None, remedy: Some(remedy) });
+                return Err(Fault {
+                    what,
+                    behind: None,
+                    remedy: Some(remedy),
+                });
             }
             None => return Err(Fault::unknown(name, behind)),
         }
@@ -116,7 +155,11 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
 /// Returns the value, whether it was quoted, and the remaining text.
 fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
     let text = text.trim_start_matches(' ');
-    let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) else {
+    let Some(quote) = text
+        .chars()
+        .next()
+        .filter(|first| ['"', '\''].contains(first))
+    else {
         let (value, after) = text.split_once(';').unwrap_or((text, ""));
         return Some((value.trim_end().to_owned(), false, after));
     };
@@ -132,7 +175,8 @@ fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
             }
             None => {
                 let after = after.trim_start();
-                return (after.is_empty() || after.starts_with(';')).then_some((value, true, after));
+                return (after.is_empty() || after.starts_with(';'))
+                    .then_some((value, true, after));
             }
         }
     }
@@ -140,15 +184,30 @@ fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
 
 /// Npgsql allows ports in the host list (`Host=a:5432,b:5433`). They override `Port`.
 fn split_ports(pairs: &mut Vec<(String, String)>) {
-    let given =
-        pairs.iter().find(|(name, _)| name == "port").map(|(_, port)| port.clone()).unwrap_or_default();
-    let Some((_, hosts)) = pairs.iter_mut().find(|(name, _)| name == "host") else { return };
+    let given = pairs
+        .iter()
+        .find(|(name, _)| name == "port")
+        .map(|(_, port)| port.clone())
+        .unwrap_or_default();
+    let Some((_, hosts)) = pairs.iter_mut().find(|(name, _)| name == "host") else {
+        return;
+    };
     let split = |host: &str| {
         let (name, port) = match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((address, rest)) => (address, rest.strip_prefix(':').unwrap_or(rest)),
-            None => host.split_once(':').filter(|(_, port)| !port.contains(':')).unwrap_or((host, "")),
+            None => host
+                .split_once(':')
+                .filter(|(_, port)| !port.contains(':'))
+                .unwrap_or((host, "")),
         };
-        (name.to_owned(), if port.is_empty() { given.clone() } else { port.to_owned() })
+        (
+            name.to_owned(),
+            if port.is_empty() {
+                given.clone()
+            } else {
+                port.to_owned()
+            },
+        )
     };
     let (names, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(|host| split(host.trim())).unzip();
     *hosts = names.join(",");
@@ -165,7 +224,9 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
     while !rest.is_empty() {
         let behind = pairs.last().map(|(name, _)| name.clone());
         let fault = |what| Fault::syntax(what, behind.clone());
-        let (name, after) = rest.split_once('=').ok_or_else(|| fault("a part without `=`"))?;
+        let (name, after) = rest
+            .split_once('=')
+            .ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim_end();
         if name.contains(char::is_whitespace) {
             return Err(fault("a part without `=`"));
@@ -173,7 +234,8 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
         if parameters::find(name).is_none() {
             return Err(Fault::unknown(name, behind));
         }
-        let (value, after) = value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
+        let (value, after) =
+            value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
         pairs.push((name.to_owned(), value));
         rest = after.trim_start();
     }
@@ -181,7 +243,9 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
 }
 
 fn value_of_libpq(text: &str) -> Option<(String, &str)> {
-    let (text, quoted) = text.strip_prefix('\'').map_or((text, false), |text| (text, true));
+    let (text, quoted) = text
+        .strip_prefix('\'')
+        .map_or((text, false), |text| (text, true));
     let mut value = String::new();
     let mut characters = text.char_indices();
     while let Some((at, character)) = characters.next() {

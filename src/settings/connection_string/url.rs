@@ -34,8 +34,13 @@ pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<Connect
 
 /// Returns the URL's non-empty parameters, decoded.
 fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
-    if text.chars().any(|character| character.is_whitespace() || character.is_control()) {
-        return Err(found.invalid("has spaces or control characters").hint("encode spaces as %20"));
+    if text
+        .chars()
+        .any(|character| character.is_whitespace() || character.is_control())
+    {
+        return Err(found
+            .invalid("has spaces or control characters")
+            .hint("encode spaces as %20"));
     }
     let (location, query) = text.split_once('?').unwrap_or((text, ""));
     let (authority, database) = location.split_once('/').unwrap_or((location, ""));
@@ -46,24 +51,44 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
-    let addresses: Vec<_> =
-        addresses.split(',').map(|address| split_address(address, found)).collect::<Result<_>>()?;
-    let list = |part: fn(&(&str, &str)) -> String| addresses.iter().map(part).collect::<Vec<_>>().join(",");
-    let (hosts, ports) = (list(|(host, _)| (*host).to_owned()), list(|(_, port)| (*port).to_owned()));
+    let addresses: Vec<_> = addresses
+        .split(',')
+        .map(|address| split_address(address, found))
+        .collect::<Result<_>>()?;
+    let list = |part: fn(&(&str, &str)) -> String| {
+        addresses.iter().map(part).collect::<Vec<_>>().join(",")
+    };
+    let (hosts, ports) = (
+        list(|(host, _)| (*host).to_owned()),
+        list(|(_, port)| (*port).to_owned()),
+    );
     // If there are only commas, no address specified a port.
-    let ports = if ports.trim_matches(',').is_empty() { String::new() } else { ports };
+    let ports = if ports.trim_matches(',').is_empty() {
+        String::new()
+    } else {
+        ports
+    };
     let mut pairs = Vec::new();
-    for (name, encoded) in
-        [("user", user), ("password", password), ("host", &hosts), ("port", &ports), ("dbname", database)]
-    {
+    for (name, encoded) in [
+        ("user", user),
+        ("password", password),
+        ("host", &hosts),
+        ("port", &ports),
+        ("dbname", database),
+    ] {
         pairs.push((name.to_owned(), decode(encoded, found)?));
     }
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let Some((name, value)) = pair.split_once('=') else {
-            return Err(found.invalid("has a parameter without a value").hint(ENCODE));
+            return Err(found
+                .invalid("has a parameter without a value")
+                .hint(ENCODE));
         };
         let name = decode(name, found)?;
-        if !name.chars().all(|character| character.is_ascii_alphanumeric() || "_-".contains(character)) {
+        if !name
+            .chars()
+            .all(|character| character.is_ascii_alphanumeric() || "_-".contains(character))
+        {
             return Err(found.invalid("has an invalid parameter name").hint(ENCODE));
         }
         pairs.push((name, decode(value, found)?));
@@ -82,7 +107,9 @@ fn split_address<'t>(address: &'t str, found: &Parameters<'_>) -> Result<(&'t st
         return match (after, after.strip_prefix(':')) {
             ("", _) => Ok((host, "")),
             (_, Some(port)) => Ok((host, port)),
-            _ => Err(found.invalid("has text between the IPv6 address and the port").hint("remove it")),
+            _ => Err(found
+                .invalid("has text between the IPv6 address and the port")
+                .hint("remove it")),
         };
     }
     match address.split_once(':') {
@@ -107,7 +134,9 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
         match (digit(rest.next()), digit(rest.next())) {
             (Some(high), Some(low)) if high + low > 0 => bytes.push((high * 16 + low) as u8),
             (Some(_), Some(_)) => {
-                return Err(found.invalid("contains %00, which is not allowed").hint("remove it"));
+                return Err(found
+                    .invalid("contains %00, which is not allowed")
+                    .hint("remove it"));
             }
             _ => {
                 return Err(found

@@ -44,7 +44,15 @@ fn every_fault_of_the_file_is_found() {
     let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
     let mut lines: Vec<_> = messages(&findings, Severity::Error)
         .into_iter()
-        .map(|message| message.split(" line ").nth(1).unwrap().split(':').next().unwrap())
+        .map(|message| {
+            message
+                .split(" line ")
+                .nth(1)
+                .unwrap()
+                .split(':')
+                .next()
+                .unwrap()
+        })
         .collect();
     lines.sort_unstable();
     assert_eq!(lines, ["2", "3", "6", "7"]);
@@ -62,12 +70,16 @@ fn every_value_of_an_inactive_profile_is_checked() {
         "url_command = 'false'\nstatement_timeout = '30days'",
     ] {
         let home = tempfile::tempdir().unwrap();
-        let text =
-            format!("default_profile = 'a'\n[profile.a]\nurl = 'postgres://db'\n[profile.other]\n{keys}\n");
+        let text = format!(
+            "default_profile = 'a'\n[profile.a]\nurl = 'postgres://db'\n[profile.other]\n{keys}\n"
+        );
         write(&home.path().join(".config/whizbang/config.toml"), &text);
         let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
         let errors = messages(&findings, Severity::Error);
-        assert!(errors.len() == 1 && errors[0].contains("profile other"), "{keys}: {errors:?}");
+        assert!(
+            errors.len() == 1 && errors[0].contains("profile other"),
+            "{keys}: {errors:?}"
+        );
     }
 }
 
@@ -95,7 +107,10 @@ fn profiles_that_are_not_in_use_are_checked_too() {
             "the connection is encrypted if the server supports it; the server is not verified",
         ]
     );
-    let broken = SettingsFlags { profile: Some("b".to_owned()), ..SettingsFlags::default() };
+    let broken = SettingsFlags {
+        profile: Some("b".to_owned()),
+        ..SettingsFlags::default()
+    };
     let findings = check(&broken, &surroundings(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error).len(),
@@ -107,7 +122,10 @@ fn profiles_that_are_not_in_use_are_checked_too() {
 #[test]
 fn a_default_profile_that_does_not_exist_is_found_even_where_it_is_not_in_use() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".config/whizbang/config.toml"), "default_profile = 'x'");
+    write(
+        &home.path().join(".config/whizbang/config.toml"),
+        "default_profile = 'x'",
+    );
     let findings = check(&with_url("postgres://db"), &surroundings(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
@@ -126,10 +144,19 @@ fn a_password_that_others_can_see_is_a_warning() {
         messages(&findings, Severity::Warning).join("; ")
     };
     let with_password = "[profile.a]\nurl = 'postgres://ann:s3cret@db'";
-    assert!(warnings(with_password, 0o644).contains("contains a password and is readable by other users"));
-    assert!(warnings(with_password, 0o640).contains("contains a password and is readable by other users"));
+    assert!(
+        warnings(with_password, 0o644)
+            .contains("contains a password and is readable by other users")
+    );
+    assert!(
+        warnings(with_password, 0o640)
+            .contains("contains a password and is readable by other users")
+    );
     assert_eq!(warnings(with_password, 0o600), "");
-    assert_eq!(warnings("[profile.a]\nurl = 'postgres://ann@db'", 0o644), "");
+    assert_eq!(
+        warnings("[profile.a]\nurl = 'postgres://ann@db'", 0o644),
+        ""
+    );
 
     let findings = check(&with_url("postgres://ann:s3cret@db"), &homeless());
     assert!(messages(&findings, Severity::Warning)[0].contains("visible to other users"));

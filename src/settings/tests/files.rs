@@ -17,12 +17,21 @@ fn the_file_is_found_by_the_base_directories() {
     let env = Env::empty().with_working_folder("/w");
     assert_eq!(shown(&env), None);
     let env = env.with_home("/h");
-    assert_eq!(shown(&env).as_deref(), Some("/h/.config/whizbang/config.toml"));
+    assert_eq!(
+        shown(&env).as_deref(),
+        Some("/h/.config/whizbang/config.toml")
+    );
     let relative = env.clone().with("XDG_CONFIG_HOME", "c");
-    assert_eq!(shown(&relative).as_deref(), Some("/h/.config/whizbang/config.toml"));
+    assert_eq!(
+        shown(&relative).as_deref(),
+        Some("/h/.config/whizbang/config.toml")
+    );
     let env = env.with("XDG_CONFIG_HOME", "/c");
     assert_eq!(shown(&env).as_deref(), Some("/c/whizbang/config.toml"));
-    assert_eq!(shown(&env.with("WHIZBANG_CONFIG", "x.toml")).as_deref(), Some("/w/x.toml"));
+    assert_eq!(
+        shown(&env.with("WHIZBANG_CONFIG", "x.toml")).as_deref(),
+        Some("/w/x.toml")
+    );
 }
 
 #[test]
@@ -38,20 +47,38 @@ fn errors_name_their_line() {
             "line 3: unknown key `profile.a.shema`, expected one of `url`, `url_command`, `schema`, `environment`, \
              `partial_view`, `statement_timeout`",
         ),
-        ("[retention]\nitem = '180d'", "line 2: unknown key `retention.item`, expected one of `items`"),
+        (
+            "[retention]\nitem = '180d'",
+            "line 2: unknown key `retention.item`, expected one of `items`",
+        ),
         (
             "[retention]\nitems = '3h'",
             "line 2: retention.items: must be at least a day, the minimum retention for saved rows",
         ),
-        ("[redact]\nkey = []", "line 2: unknown key `redact.key`, expected one of `keys`"),
-        ("default_profile = 5", "line 1: default_profile is an integer, expected a string"),
+        (
+            "[redact]\nkey = []",
+            "line 2: unknown key `redact.key`, expected one of `keys`",
+        ),
+        (
+            "default_profile = 5",
+            "line 1: default_profile is an integer, expected a string",
+        ),
         (
             "[profile.a]\nurl = ['postgres://ann:s3cret@db']",
             "line 2: profile.a.url is an array, expected a string",
         ),
-        ("[profile]\na = 'postgres://ann:s3 cret@db'", "line 2: profile.a is a string, expected a table"),
-        ("profile = 'postgres://ann:s3 cret@db'", "line 1: profile is a string, expected a map"),
-        ("[redact]\nkeys = 'iban'", "line 2: redact.keys is a string, expected a sequence"),
+        (
+            "[profile]\na = 'postgres://ann:s3 cret@db'",
+            "line 2: profile.a is a string, expected a table",
+        ),
+        (
+            "profile = 'postgres://ann:s3 cret@db'",
+            "line 1: profile is a string, expected a map",
+        ),
+        (
+            "[redact]\nkeys = 'iban'",
+            "line 2: redact.keys is a string, expected a sequence",
+        ),
         (
             "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = 'soon'",
             "line 3: profile.a.statement_timeout: invalid duration",
@@ -60,19 +87,34 @@ fn errors_name_their_line() {
             "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = 30",
             "statement_timeout is an integer, expected a string",
         ),
-        ("[profile.a]\nurl = 'postgres://db'\nstatement_timeout = '0s'", "no limit"),
+        (
+            "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = '0s'",
+            "no limit",
+        ),
         (
             "[profile.a]\nurl = 'postgres://db'\nurl_command = 'x'",
             "line 3: profile.a has both url and url_command",
         ),
-        ("[profile.a]\nschema = 'x'", "line 2: profile.a has neither url nor url_command"),
-        ("[profile.demo]\nurl = 'postgres://db'", "line 1: the name demo is reserved"),
+        (
+            "[profile.a]\nschema = 'x'",
+            "line 2: profile.a has neither url nor url_command",
+        ),
+        (
+            "[profile.demo]\nurl = 'postgres://db'",
+            "line 1: the name demo is reserved",
+        ),
         ("[profile.a\nurl = 'postgres://ann:s3cret@db'", "line 1: "),
         ("[profile.a]\nurl = 'postgres://ann:s3cret@db", "line 2: "),
-        ("[profile.a]\nurl = 'postgres://x'\nurl = 'postgres://ann:s3cret@db'", "line 3: "),
+        (
+            "[profile.a]\nurl = 'postgres://x'\nurl = 'postgres://ann:s3cret@db'",
+            "line 3: ",
+        ),
     ] {
         let message = refusal(text);
-        assert!(message.starts_with("~/.config/whizbang/config.toml, line "), "{message}");
+        assert!(
+            message.starts_with("~/.config/whizbang/config.toml, line "),
+            "{message}"
+        );
         assert!(message.contains(expected), "{text}: {message}");
         assert!(!message.contains("cret"), "{message}");
     }
@@ -89,55 +131,104 @@ fn the_first_of_several_problems_points_to_the_rest() {
 fn an_unknown_profile_is_refused_with_the_known_ones() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
-    let flags = SettingsFlags { profile: Some("c".to_owned()), ..SettingsFlags::default() };
+    let flags = SettingsFlags {
+        profile: Some("c".to_owned()),
+        ..SettingsFlags::default()
+    };
     assert!(refused(&flags, &env).contains("add [profile.c] to ~/.config/whizbang/config.toml"));
     let path = home.path().join(".config/whizbang/config.toml");
-    write(&path, "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'");
+    write(
+        &path,
+        "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'",
+    );
     let message = refused(&flags, &env);
-    assert!(message.contains("unknown profile `c` (from --profile) / use one of a, b from ~/"), "{message}");
-    write(&path, "default_profile='x'\n[profile.a]\nurl='postgres://db'");
-    assert!(refused(&SettingsFlags::default(), &env).contains("unknown profile `x` (from ~/.config"));
+    assert!(
+        message.contains("unknown profile `c` (from --profile) / use one of a, b from ~/"),
+        "{message}"
+    );
+    write(
+        &path,
+        "default_profile='x'\n[profile.a]\nurl='postgres://db'",
+    );
+    assert!(
+        refused(&SettingsFlags::default(), &env).contains("unknown profile `x` (from ~/.config")
+    );
 }
 
 #[test]
 fn a_file_that_is_named_must_exist_and_be_readable() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
-    let message = refused(&SettingsFlags::default(), &env.clone().with("WHIZBANG_CONFIG", "x.toml"));
+    let message = refused(
+        &SettingsFlags::default(),
+        &env.clone().with("WHIZBANG_CONFIG", "x.toml"),
+    );
     assert!(message.contains("~/x.toml does not exist"), "{message}");
     std::fs::create_dir_all(home.path().join(".config/whizbang/config.toml")).unwrap();
-    assert!(refused(&SettingsFlags::default(), &env).contains("cannot read ~/.config/whizbang/config.toml"));
+    assert!(
+        refused(&SettingsFlags::default(), &env)
+            .contains("cannot read ~/.config/whizbang/config.toml")
+    );
 }
 
 #[test]
 fn a_broken_file_stops_only_a_run_that_needs_it() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
-    write(&home.path().join(".config/whizbang/config.toml"), "[redact]\nkeys = 5");
+    write(
+        &home.path().join(".config/whizbang/config.toml"),
+        "[redact]\nkeys = 5",
+    );
     let ours = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
-    for settings in [resolve(&with_url("postgres://db"), &env), resolve(&SettingsFlags::default(), &ours)] {
+    for settings in [
+        resolve(&with_url("postgres://db"), &env),
+        resolve(&SettingsFlags::default(), &ours),
+    ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/ann");
-        assert!(settings.left_out.unwrap().contains("config.toml, line 2: redact.keys is an integer"));
+        assert!(
+            settings
+                .left_out
+                .unwrap()
+                .contains("config.toml, line 2: redact.keys is an integer")
+        );
     }
     // A default profile in the file would override these variables.
-    let others = env.clone().with("DATABASE_URL", "postgres://db").with("PGHOST", "db");
+    let others = env
+        .clone()
+        .with("DATABASE_URL", "postgres://db")
+        .with("PGHOST", "db");
     assert!(refused(&SettingsFlags::default(), &others).contains("redact.keys"));
-    let flags = SettingsFlags { profile: Some("live".to_owned()), ..SettingsFlags::default() };
+    let flags = SettingsFlags {
+        profile: Some("live".to_owned()),
+        ..SettingsFlags::default()
+    };
     assert!(refused(&flags, &ours).contains("redact.keys"));
-    write(&home.path().join(".config/whizbang/config.toml"), "[redact]\nkeys = ['iban']");
-    assert_eq!(resolve(&with_url("postgres://db"), &env).unwrap().left_out, None);
+    write(
+        &home.path().join(".config/whizbang/config.toml"),
+        "[redact]\nkeys = ['iban']",
+    );
+    assert_eq!(
+        resolve(&with_url("postgres://db"), &env).unwrap().left_out,
+        None
+    );
 }
 
 #[test]
 fn the_demo_s_configuration_comes_from_its_own_state() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
-    let flags = SettingsFlags { profile: Some("demo".to_owned()), ..SettingsFlags::default() };
+    let flags = SettingsFlags {
+        profile: Some("demo".to_owned()),
+        ..SettingsFlags::default()
+    };
     assert!(refused(&flags, &env).contains("the demo is not running / run `whizbang demo start`"));
 
     let path = demo_config_path(&env).unwrap();
-    assert_eq!(path, home.path().join(".local/state/whizbang/demo/config.toml"));
+    assert_eq!(
+        path,
+        home.path().join(".local/state/whizbang/demo/config.toml")
+    );
     write(
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nschema = 'shop'\nenvironment = 'demo'\n[saga.checkout]\nquery = 'SELECT 1 AS saga_id'\nterminal = ['DONE']",
@@ -148,14 +239,31 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
         settings.schemas.origin.to_string(),
         "profile demo in ~/.local/state/whizbang/demo/config.toml"
     );
-    assert_eq!(settings.sagas.shown().value.first().map(|saga| saga.name.as_str()), Some("checkout"));
-    write(&path, "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nport = 5");
+    assert_eq!(
+        settings
+            .sagas
+            .shown()
+            .value
+            .first()
+            .map(|saga| saga.name.as_str()),
+        Some("checkout")
+    );
+    write(
+        &path,
+        "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nport = 5",
+    );
     assert!(refused(&flags, &env).contains("line 3: unknown key `profile.demo.port`"));
 
     let elsewhere = env.clone().with("XDG_STATE_HOME", "/s");
-    assert_eq!(demo_config_path(&elsewhere).unwrap(), Path::new("/s/whizbang/demo/config.toml"));
+    assert_eq!(
+        demo_config_path(&elsewhere).unwrap(),
+        Path::new("/s/whizbang/demo/config.toml")
+    );
     let elsewhere = elsewhere.with("WHIZBANG_DEMO_DIR", "d");
-    assert_eq!(demo_config_path(&elsewhere).unwrap(), home.path().join("d/config.toml"));
+    assert_eq!(
+        demo_config_path(&elsewhere).unwrap(),
+        home.path().join("d/config.toml")
+    );
 }
 
 #[test]
@@ -166,7 +274,10 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         &demo_config_path(&env).unwrap(),
         "[profile.demo]\nurl = 'postgres://ann@db/shop'\nschema = 'shop'",
     );
-    write(&home.path().join(".config/whizbang/config.toml"), "[profile.demo]\nurl = 5\nnonsense");
+    write(
+        &home.path().join(".config/whizbang/config.toml"),
+        "[profile.demo]\nurl = 5\nnonsense",
+    );
     let set = [
         ("WHIZBANG_SCHEMA", "other"),
         ("WHIZBANG_CONFIG", "/nowhere/config.toml"),
@@ -175,11 +286,19 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         ("PGSERVICE", "other"),
         ("PGPORT", "1"),
     ];
-    let env = set.into_iter().fold(env, |env, (name, value)| env.with(name, value));
-    let flags = SettingsFlags { profile: Some("demo".to_owned()), ..SettingsFlags::default() };
+    let env = set
+        .into_iter()
+        .fold(env, |env, (name, value)| env.with(name, value));
+    let flags = SettingsFlags {
+        profile: Some("demo".to_owned()),
+        ..SettingsFlags::default()
+    };
     for settings in [
         resolve(&flags, &env),
-        resolve(&SettingsFlags::default(), &env.clone().with("WHIZBANG_PROFILE", "demo")),
+        resolve(
+            &SettingsFlags::default(),
+            &env.clone().with("WHIZBANG_PROFILE", "demo"),
+        ),
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/shop");
@@ -187,9 +306,18 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         assert!(settings.target.server_options.is_none());
     }
     // An explicit flag still applies, and other profiles are unaffected.
-    let named = SettingsFlags { schemas: vec!["own".to_owned()], ..flags };
-    assert_eq!(resolve(&named, &env).unwrap().schemas.value, Scope::one("own".to_owned()));
-    let other = SettingsFlags { profile: Some("other".to_owned()), ..SettingsFlags::default() };
+    let named = SettingsFlags {
+        schemas: vec!["own".to_owned()],
+        ..flags
+    };
+    assert_eq!(
+        resolve(&named, &env).unwrap().schemas.value,
+        Scope::one("own".to_owned())
+    );
+    let other = SettingsFlags {
+        profile: Some("other".to_owned()),
+        ..SettingsFlags::default()
+    };
     assert!(refused(&other, &env).contains("does not exist"));
 }
 
@@ -198,13 +326,21 @@ fn a_command_s_output_is_parsed_like_any_url() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path()).with("PATH", std::env::var_os("PATH").unwrap());
     let path = home.path().join(".config/whizbang/config.toml");
-    write(&path, "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"");
+    write(
+        &path,
+        "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"",
+    );
     let message = refused(&SettingsFlags::default(), &env);
     assert!(
-        message.contains("string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"),
+        message.contains(
+            "string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"
+        ),
         "{message}"
     );
     assert!(!message.contains("s3cret"));
-    write(&path, "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"");
+    write(
+        &path,
+        "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"",
+    );
     assert!(refused(&SettingsFlags::default(), &env).contains("failed (exit status: 1): locked"));
 }

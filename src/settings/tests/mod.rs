@@ -15,7 +15,10 @@ use crate::error::{Error, ExitStatus};
 
 /// A user `ann` with a home folder, and nothing else.
 fn surroundings(home: &Path) -> Env {
-    Env::empty().with_home(home).with_os_user("ann").with_working_folder(home)
+    Env::empty()
+        .with_home(home)
+        .with_os_user("ann")
+        .with_working_folder(home)
 }
 
 /// As [`surroundings`], with a home folder that does not exist.
@@ -24,7 +27,10 @@ fn homeless() -> Env {
 }
 
 fn with_url(url: &str) -> SettingsFlags {
-    SettingsFlags { database_url: Some(url.to_owned()), ..SettingsFlags::default() }
+    SettingsFlags {
+        database_url: Some(url.to_owned()),
+        ..SettingsFlags::default()
+    }
 }
 
 #[track_caller]
@@ -34,7 +40,10 @@ fn resolved(url: &str, env: &Env) -> Settings {
 
 /// Message, causes and hints in one text.
 fn error_text(error: &Error) -> String {
-    let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
+    let cause = error
+        .source()
+        .map(|cause| format!(": {cause}"))
+        .unwrap_or_default();
     format!("{error}{cause} / {}", error.hints().join(" / "))
 }
 

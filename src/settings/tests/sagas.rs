@@ -10,9 +10,20 @@ use crate::domain::saga::{Definition, Messages};
 fn sagas(text: &str, profile: Option<&str>) -> Vec<Definition> {
     let home = tempfile::tempdir().unwrap();
     let profiles = "[profile.a]\nurl = 'postgres://db'\n[profile.b]\nurl = 'postgres://db'\n";
-    write(&home.path().join(".config/whizbang/config.toml"), &format!("{profiles}{text}"));
-    let flags = SettingsFlags { profile: profile.map(str::to_owned), ..SettingsFlags::default() };
-    resolve(&flags, &surroundings(home.path())).unwrap().sagas.shown().value.clone()
+    write(
+        &home.path().join(".config/whizbang/config.toml"),
+        &format!("{profiles}{text}"),
+    );
+    let flags = SettingsFlags {
+        profile: profile.map(str::to_owned),
+        ..SettingsFlags::default()
+    };
+    resolve(&flags, &surroundings(home.path()))
+        .unwrap()
+        .sagas
+        .shown()
+        .value
+        .clone()
 }
 
 fn refusal(text: &str) -> String {
@@ -48,15 +59,34 @@ fn every_saga_key_is_read() {
         timeout = "2s"
     "#;
     let found = sagas(text, Some("a")).remove(0);
-    assert_eq!((found.name.as_str(), found.timeout), ("checkout", Some(Duration::from_secs(5))));
+    assert_eq!(
+        (found.name.as_str(), found.timeout),
+        ("checkout", Some(Duration::from_secs(5)))
+    );
     assert_eq!(
         (found.sla, found.no_progress),
-        (Some(Duration::from_secs(1800)), Some(Duration::from_secs(600)))
+        (
+            Some(Duration::from_secs(1800)),
+            Some(Duration::from_secs(600))
+        )
     );
-    assert_eq!((found.repair, found.settle), (Some(RepairPolicy::ProbeAndComplete), Duration::from_secs(60)));
-    assert_eq!(found.messages, Some(Messages::Metadata(vec!["sagaId".to_owned()])));
     assert_eq!(
-        found.probes.iter().map(|probe| probe.name.as_str()).collect::<Vec<_>>(),
+        (found.repair, found.settle),
+        (
+            Some(RepairPolicy::ProbeAndComplete),
+            Duration::from_secs(60)
+        )
+    );
+    assert_eq!(
+        found.messages,
+        Some(Messages::Metadata(vec!["sagaId".to_owned()]))
+    );
+    assert_eq!(
+        found
+            .probes
+            .iter()
+            .map(|probe| probe.name.as_str())
+            .collect::<Vec<_>>(),
         ["payment", "stock"]
     );
     assert_eq!(found.probes[0].call.timeout, Duration::from_secs(10));
@@ -68,7 +98,12 @@ fn every_saga_key_is_read() {
 #[test]
 fn a_saga_may_hold_for_some_profiles_only() {
     let text = "[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
-    let names = |profile| sagas(text, profile).into_iter().map(|saga| saga.name).collect::<Vec<_>>();
+    let names = |profile| {
+        sagas(text, profile)
+            .into_iter()
+            .map(|saga| saga.name)
+            .collect::<Vec<_>>()
+    };
     assert_eq!(names(Some("a")), ["x", "y"]);
     assert_eq!(names(Some("b")), ["y"]);
 }
@@ -76,18 +111,42 @@ fn a_saga_may_hold_for_some_profiles_only() {
 #[test]
 fn saga_errors_name_their_line() {
     for (text, expected) in [
-        ("[saga.a]\nterminal = ['DONE']", "line 1: saga.a has no query"),
-        ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, expected one of `query`, "),
-        ("[saga.a]\nquery = 'q'\nsla = 'soon'", "line 3: saga.a.sla: invalid duration"),
+        (
+            "[saga.a]\nterminal = ['DONE']",
+            "line 1: saga.a has no query",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nqery = 'q'",
+            "line 3: unknown key `saga.a.qery`, expected one of `query`, ",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nsla = 'soon'",
+            "line 3: saga.a.sla: invalid duration",
+        ),
         (
             "[saga.a]\nquery = 'q'\nterminal = 'DONE'",
             "line 3: saga.a.terminal is a string, expected a sequence",
         ),
-        ("[saga]\na = 5", "line 2: saga.a is an integer, expected a table"),
-        ("[saga.\"a b\"]\nquery = 'q'", "a saga name can only contain letters"),
-        ("[saga.a]\nquery = 'q'\nmessages = 'body.id'", "line 3: saga.a.messages: expected `stream`"),
-        ("[saga.a]\nquery = 'q'\nrepair = 'guess'", "line 3: saga.a.repair: expected one of compensate, "),
-        ("[saga.a]\nquery = 'q'\nsucceeded = ['D']", "has the state `D` in succeeded, but not in terminal"),
+        (
+            "[saga]\na = 5",
+            "line 2: saga.a is an integer, expected a table",
+        ),
+        (
+            "[saga.\"a b\"]\nquery = 'q'",
+            "a saga name can only contain letters",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nmessages = 'body.id'",
+            "line 3: saga.a.messages: expected `stream`",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nrepair = 'guess'",
+            "line 3: saga.a.repair: expected one of compensate, ",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nsucceeded = ['D']",
+            "has the state `D` in succeeded, but not in terminal",
+        ),
         (
             "[saga.a]\nquery = 'q'\nterminal = ['D']\ndead_end = ['D']",
             "has the state `D` in both terminal and dead_end",
@@ -96,9 +155,18 @@ fn saga_errors_name_their_line() {
             "[saga.a]\nquery = 'q'\nterminal = ['D']\ncompensation_failed = ['D']",
             "has the state `D` in both terminal and compensation_failed",
         ),
-        ("[saga.a]\nquery = 'q'\nexpected_steps = ['D']", "has expected_steps, but no steps query"),
-        ("[saga.a]\nquery = 'q'\nsteps = 'SELECT 1'", "has a steps query that doesn't use $1"),
-        ("[saga.a]\nquery = 'q'\nprofiles = ['p']", "refers to the profile `p`, which does not exist"),
+        (
+            "[saga.a]\nquery = 'q'\nexpected_steps = ['D']",
+            "has expected_steps, but no steps query",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nsteps = 'SELECT 1'",
+            "has a steps query that doesn't use $1",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\nprofiles = ['p']",
+            "refers to the profile `p`, which does not exist",
+        ),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ntimeout = '1s'",
             "line 3: saga.a.probes.p has neither sql nor command",
@@ -107,18 +175,30 @@ fn saga_errors_name_their_line() {
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsql = '$1'\ncommand = ['x', '{saga_id}']",
             "saga.a.probes.p has both sql and command",
         ),
-        ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsq = '$1'", "line 4: unknown key `saga.a.probes.p.sq`"),
+        (
+            "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsq = '$1'",
+            "line 4: unknown key `saga.a.probes.p.sq`",
+        ),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = 'ask {saga_id}'",
             "is a string, expected a sequence",
         ),
-        ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['ask']", "has a command without {saga_id}"),
+        (
+            "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['ask']",
+            "has a command without {saga_id}",
+        ),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['{saga_id}']",
             "does not start with a program name",
         ),
-        ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsql = 'SELECT 1'", "has sql that doesn't use $1"),
-        ("[saga.a]\nquery = 'q'\ncompensate = { command = ['undo', '{saga_id}'] }", "without {repair_key}"),
+        (
+            "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsql = 'SELECT 1'",
+            "has sql that doesn't use $1",
+        ),
+        (
+            "[saga.a]\nquery = 'q'\ncompensate = { command = ['undo', '{saga_id}'] }",
+            "without {repair_key}",
+        ),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['a', '{saga_id}', '{repair_key}']",
             "not available to probes",
@@ -132,11 +212,20 @@ fn saga_errors_name_their_line() {
 #[test]
 fn the_check_of_the_configuration_names_its_sagas() {
     let home = tempfile::tempdir().unwrap();
-    let text =
-        "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
+    let text = "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
     write(&home.path().join(".config/whizbang/config.toml"), text);
-    let flags = SettingsFlags { profile: Some("a".to_owned()), ..SettingsFlags::default() };
+    let flags = SettingsFlags {
+        profile: Some("a".to_owned()),
+        ..SettingsFlags::default()
+    };
     let findings = crate::settings::check(&flags, &surroundings(home.path()));
-    let message = findings.into_iter().map(|finding| finding.message).collect::<Vec<_>>().join("\n");
-    assert!(message.contains("defines these sagas: x (only for a), y"), "{message}");
+    let message = findings
+        .into_iter()
+        .map(|finding| finding.message)
+        .collect::<Vec<_>>()
+        .join("\n");
+    assert!(
+        message.contains("defines these sagas: x (only for a), y"),
+        "{message}"
+    );
 }

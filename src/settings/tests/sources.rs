@@ -23,24 +23,42 @@ keys = ["iban"]
 
 fn configured(home: &Path) -> Env {
     write(&home.join(".config/whizbang/config.toml"), CONFIGURATION);
-    surroundings(home).with("PATH", std::env::var_os("PATH").unwrap()).with("BILLING_USER", "bill")
+    surroundings(home)
+        .with("PATH", std::env::var_os("PATH").unwrap())
+        .with("BILLING_USER", "bill")
 }
 
 fn with_profile(name: &str) -> SettingsFlags {
-    SettingsFlags { profile: Some(name.to_owned()), ..SettingsFlags::default() }
+    SettingsFlags {
+        profile: Some(name.to_owned()),
+        ..SettingsFlags::default()
+    }
 }
 
 #[test]
 fn the_url_comes_from_the_first_source_that_has_one() {
     let home = tempfile::tempdir().unwrap();
-    let everything = configured(home.path()).with("DATABASE_URL", "postgres://du").with("PGHOST", "pg");
-    let with_variable = everything.clone().with("WHIZBANG_DATABASE_URL", "postgres://wdu");
+    let everything = configured(home.path())
+        .with("DATABASE_URL", "postgres://du")
+        .with("PGHOST", "pg");
+    let with_variable = everything
+        .clone()
+        .with("WHIZBANG_DATABASE_URL", "postgres://wdu");
     let by_name = everything.clone().with("WHIZBANG_PROFILE", "billing");
     let bare = surroundings(tempfile::tempdir().unwrap().path());
-    let only_url = bare.clone().with("DATABASE_URL", "postgres://du").with("PGHOST", "pg");
+    let only_url = bare
+        .clone()
+        .with("DATABASE_URL", "postgres://du")
+        .with("PGHOST", "pg");
     let in_file = "in ~/.config/whizbang/config.toml";
     for (flags, env, host, origin, profile) in [
-        (with_url("postgres://flag"), &with_variable, "flag", "--database-url".to_owned(), None),
+        (
+            with_url("postgres://flag"),
+            &with_variable,
+            "flag",
+            "--database-url".to_owned(),
+            None,
+        ),
         (
             with_profile("orders"),
             &with_variable,
@@ -48,7 +66,13 @@ fn the_url_comes_from_the_first_source_that_has_one() {
             format!("profile orders {in_file}"),
             Some("--profile"),
         ),
-        (SettingsFlags::default(), &with_variable, "wdu", "WHIZBANG_DATABASE_URL".to_owned(), None),
+        (
+            SettingsFlags::default(),
+            &with_variable,
+            "wdu",
+            "WHIZBANG_DATABASE_URL".to_owned(),
+            None,
+        ),
         (
             SettingsFlags::default(),
             &by_name,
@@ -56,7 +80,13 @@ fn the_url_comes_from_the_first_source_that_has_one() {
             format!("profile billing {in_file}"),
             Some("WHIZBANG_PROFILE"),
         ),
-        (with_url("postgres://flag"), &by_name, "flag", "--database-url".to_owned(), None),
+        (
+            with_url("postgres://flag"),
+            &by_name,
+            "flag",
+            "--database-url".to_owned(),
+            None,
+        ),
         (
             SettingsFlags::default(),
             &everything,
@@ -64,14 +94,38 @@ fn the_url_comes_from_the_first_source_that_has_one() {
             format!("profile orders {in_file}"),
             Some("~/.config/whizbang/config.toml"),
         ),
-        (SettingsFlags::default(), &only_url, "du", "DATABASE_URL".to_owned(), None),
-        (SettingsFlags::default(), &bare.clone().with("PGHOST", "pg"), "pg", "PGHOST".to_owned(), None),
-        (SettingsFlags::default(), &bare, "localhost", "default".to_owned(), None),
+        (
+            SettingsFlags::default(),
+            &only_url,
+            "du",
+            "DATABASE_URL".to_owned(),
+            None,
+        ),
+        (
+            SettingsFlags::default(),
+            &bare.clone().with("PGHOST", "pg"),
+            "pg",
+            "PGHOST".to_owned(),
+            None,
+        ),
+        (
+            SettingsFlags::default(),
+            &bare,
+            "localhost",
+            "default".to_owned(),
+            None,
+        ),
     ] {
         let settings = resolve(&flags, env).unwrap();
         assert_eq!(settings.target.server.host.value.to_string(), host);
         assert_eq!(settings.target.server.host.origin.to_string(), origin);
-        assert_eq!(settings.profile.map(|profile| profile.origin.to_string()).as_deref(), profile);
+        assert_eq!(
+            settings
+                .profile
+                .map(|profile| profile.origin.to_string())
+                .as_deref(),
+            profile
+        );
     }
 }
 
@@ -79,9 +133,17 @@ fn the_url_comes_from_the_first_source_that_has_one() {
 fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
-    let both = SettingsFlags { database_url: Some("postgres://db".to_owned()), ..with_profile("orders") };
-    assert_eq!(resolve(&both, &env).unwrap_err().status(), ExitStatus::Usage);
-    let env = env.with("WHIZBANG_DATABASE_URL", "postgres://db").with("WHIZBANG_PROFILE", "orders");
+    let both = SettingsFlags {
+        database_url: Some("postgres://db".to_owned()),
+        ..with_profile("orders")
+    };
+    assert_eq!(
+        resolve(&both, &env).unwrap_err().status(),
+        ExitStatus::Usage
+    );
+    let env = env
+        .with("WHIZBANG_DATABASE_URL", "postgres://db")
+        .with("WHIZBANG_PROFILE", "orders");
     assert!(refused(&SettingsFlags::default(), &env).contains("both set"));
 }
 
@@ -96,10 +158,17 @@ fn production_applies_only_to_the_database_of_the_profile() {
     let settings = resolve(&with_url("postgres://db"), &env).unwrap();
     assert!(!settings.is_production());
     assert_eq!(settings.schemas.value, Scope::Only);
-    assert!(!resolve(&with_profile("billing"), &env).unwrap().is_production());
+    assert!(
+        !resolve(&with_profile("billing"), &env)
+            .unwrap()
+            .is_production()
+    );
     // This setting does not depend on the profile.
     assert_eq!(settings.redact_keys.shown().value, ["iban"]);
-    assert_eq!(settings.redact_keys.shown().origin.to_string(), "~/.config/whizbang/config.toml");
+    assert_eq!(
+        settings.redact_keys.shown().origin.to_string(),
+        "~/.config/whizbang/config.toml"
+    );
 }
 
 #[test]
@@ -149,7 +218,10 @@ fn limits_come_from_flag_variable_profile_default() {
         ]
     );
     assert_eq!(
-        limits(&SettingsFlags::default(), &env.with("PGCONNECT_TIMEOUT", "23")),
+        limits(
+            &SettingsFlags::default(),
+            &env.with("PGCONNECT_TIMEOUT", "23")
+        ),
         [
             pair(45, "profile orders in ~/.config/whizbang/config.toml"),
             pair(2, "default"),
@@ -160,17 +232,39 @@ fn limits_come_from_flag_variable_profile_default() {
     let env = homeless();
     assert_eq!(
         limits(&SettingsFlags::default(), &env),
-        [pair(30, "default"), pair(2, "default"), pair(10, "default"), None]
+        [
+            pair(30, "default"),
+            pair(2, "default"),
+            pair(10, "default"),
+            None
+        ]
     );
-    assert_eq!(limits(&with_url("postgres://db?connect_timeout=7"), &env)[2], pair(7, "--database-url"));
-    assert_eq!(limits(&with_url("postgres://db?connect_timeout=0"), &env)[2], pair(10, "default"));
+    assert_eq!(
+        limits(&with_url("postgres://db?connect_timeout=7"), &env)[2],
+        pair(7, "--database-url")
+    );
+    assert_eq!(
+        limits(&with_url("postgres://db?connect_timeout=0"), &env)[2],
+        pair(10, "default")
+    );
 }
 
 #[test]
 fn a_limit_that_the_server_would_take_as_none_is_refused() {
-    for limit in [Duration::ZERO, Duration::from_micros(999), Duration::from_secs(30 * 24 * 3600)] {
-        let flags = SettingsFlags { lock_timeout: Some(limit), ..SettingsFlags::default() };
-        assert_eq!(resolve(&flags, &homeless()).unwrap_err().status(), ExitStatus::Usage, "{limit:?}");
+    for limit in [
+        Duration::ZERO,
+        Duration::from_micros(999),
+        Duration::from_secs(30 * 24 * 3600),
+    ] {
+        let flags = SettingsFlags {
+            lock_timeout: Some(limit),
+            ..SettingsFlags::default()
+        };
+        assert_eq!(
+            resolve(&flags, &homeless()).unwrap_err().status(),
+            ExitStatus::Usage,
+            "{limit:?}"
+        );
     }
     for text in ["0s", "30", "soon", "100us"] {
         let env = homeless().with("WHIZBANG_STATEMENT_TIMEOUT", text);
@@ -191,18 +285,48 @@ fn schemas_come_from_flags_variable_profile() {
     for (flags, env, expected, origin) in [
         (named(&["a"]), &with_variable, one("a"), "--schema"),
         (named(&["a", "a"]), &with_variable, one("a"), "--schema"),
-        (named(&["a", "b"]), &env, Scope::Named(vec!["a".to_owned(), "b".to_owned()]), "--schema"),
-        (SettingsFlags { all_schemas: true, ..named(&[]) }, &with_variable, Scope::All, "--all-schemas"),
+        (
+            named(&["a", "b"]),
+            &env,
+            Scope::Named(vec!["a".to_owned(), "b".to_owned()]),
+            "--schema",
+        ),
+        (
+            SettingsFlags {
+                all_schemas: true,
+                ..named(&[])
+            },
+            &with_variable,
+            Scope::All,
+            "--all-schemas",
+        ),
         (named(&[]), &with_variable, one("v"), "WHIZBANG_SCHEMA"),
-        (named(&[]), &env, one("orders"), "profile orders in ~/.config/whizbang/config.toml"),
+        (
+            named(&[]),
+            &env,
+            one("orders"),
+            "profile orders in ~/.config/whizbang/config.toml",
+        ),
         (named(&[]), &homeless(), Scope::Only, "default"),
     ] {
         let found = resolve(&flags, env).unwrap().schemas;
-        assert_eq!((found.value, found.origin.to_string().as_str()), (expected, origin));
+        assert_eq!(
+            (found.value, found.origin.to_string().as_str()),
+            (expected, origin)
+        );
     }
-    let both = SettingsFlags { all_schemas: true, ..named(&["a"]) };
-    assert_eq!(resolve(&both, &env).unwrap_err().status(), ExitStatus::Usage);
-    assert_eq!(resolve(&named(&[" "]), &env).unwrap_err().status(), ExitStatus::Usage);
+    let both = SettingsFlags {
+        all_schemas: true,
+        ..named(&["a"])
+    };
+    assert_eq!(
+        resolve(&both, &env).unwrap_err().status(),
+        ExitStatus::Usage
+    );
+    assert_eq!(
+        resolve(&named(&[" "]), &env).unwrap_err().status(),
+        ExitStatus::Usage
+    );
 }
 
 #[test]
@@ -215,8 +339,19 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
     assert_eq!(settings.actor.unwrap().value, "bot");
     assert_eq!(settings.reason.unwrap().value, "fix");
     assert_eq!(settings.ticket, None);
-    let flags = SettingsFlags { actor: Some("carla".to_owned()), ..SettingsFlags::default() };
-    assert_eq!(resolve(&flags, &env).unwrap().actor.unwrap().origin.to_string(), "--actor");
+    let flags = SettingsFlags {
+        actor: Some("carla".to_owned()),
+        ..SettingsFlags::default()
+    };
+    assert_eq!(
+        resolve(&flags, &env)
+            .unwrap()
+            .actor
+            .unwrap()
+            .origin
+            .to_string(),
+        "--actor"
+    );
     for variable in ["WHIZBANG_ACTOR", "WHIZBANG_REASON", "WHIZBANG_TICKET"] {
         let env = env.clone().with(variable, "a\u{1b}[2Jb");
         assert!(refused(&SettingsFlags::default(), &env).contains("control characters"));

@@ -24,10 +24,20 @@ fn a_url_is_read_as_libpq_reads_it() {
         ("postgres://db?user=bob&dbname=x", "bob@db:5432/x"),
         ("postgres://db?hostaddr=db", "ann@db:5432/ann"),
         ("postgres://?hostaddr=127.0.0.1", "ann@127.0.0.1:5432/ann"),
-        ("postgres://db?application_name=x&keepalives=1&connect_timeout=3", "ann@db:5432/ann"),
-        ("postgres://db/x?target_session_attrs=any&channel_binding=prefer", "ann@db:5432/x"),
+        (
+            "postgres://db?application_name=x&keepalives=1&connect_timeout=3",
+            "ann@db:5432/ann",
+        ),
+        (
+            "postgres://db/x?target_session_attrs=any&channel_binding=prefer",
+            "ann@db:5432/x",
+        ),
     ] {
-        assert_eq!(resolved(url, &homeless()).target.to_string(), expected, "{url}");
+        assert_eq!(
+            resolved(url, &homeless()).target.to_string(),
+            expected,
+            "{url}"
+        );
     }
 }
 
@@ -37,20 +47,47 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("", "neither a URL nor"),
         ("db.example", "neither a URL nor"),
         ("mysql://ann:s3cret@db/x", "is not a PostgreSQL URL"),
-        ("host=db password=my s3cret", "a part without `=` after `password`"),
+        (
+            "host=db password=my s3cret",
+            "a part without `=` after `password`",
+        ),
         ("host=db password='s3cret", "an unclosed quote"),
-        ("Host=db;Password=my;s3cret;Username=ann", "a part without `=` after `Password`"),
-        ("Host=db;Password=my;s3cret=1;Username=ann", "an unknown parameter after `Password`"),
-        ("Host=db;Password=s3cret;Integrated Security=true", "unsupported parameter `Integrated Security`"),
-        ("Host=db;Pool Size=3;Password=s3cret", "an unknown parameter `Pool Size`"),
+        (
+            "Host=db;Password=my;s3cret;Username=ann",
+            "a part without `=` after `Password`",
+        ),
+        (
+            "Host=db;Password=my;s3cret=1;Username=ann",
+            "an unknown parameter after `Password`",
+        ),
+        (
+            "Host=db;Password=s3cret;Integrated Security=true",
+            "unsupported parameter `Integrated Security`",
+        ),
+        (
+            "Host=db;Pool Size=3;Password=s3cret",
+            "an unknown parameter `Pool Size`",
+        ),
         (
             "Host=db;Password=s3cret;Check Certificate Revocation=true",
             "unsupported parameter `Check Certificate Revocation`",
         ),
-        ("postgres://ann:s3cret@db:port/x", "not a number from 1 to 65535"),
-        ("postgres://ann:s3cret@db:0/x", "not a number from 1 to 65535"),
-        ("postgres://ann:s3cret@db:65536/x", "not a number from 1 to 65535"),
-        ("postgres://ann:s3cret@db:-1/x", "not a number from 1 to 65535"),
+        (
+            "postgres://ann:s3cret@db:port/x",
+            "not a number from 1 to 65535",
+        ),
+        (
+            "postgres://ann:s3cret@db:0/x",
+            "not a number from 1 to 65535",
+        ),
+        (
+            "postgres://ann:s3cret@db:65536/x",
+            "not a number from 1 to 65535",
+        ),
+        (
+            "postgres://ann:s3cret@db:-1/x",
+            "not a number from 1 to 65535",
+        ),
         ("postgres://ann:pw/s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12/s3cret@db/x", "has an unexpected `@`"),
         ("postgres://ann:12?s3cret@db/x", "has an unexpected `@`"),
@@ -63,20 +100,35 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("postgres://ann:s3 cret@db/x", "spaces"),
         ("postgres://ann:s3cret@::1/x", "brackets"),
         ("postgres://ann:s3cret@[::1/x", "bracket"),
-        ("postgres://ann:s3cret@[::1]x/x", "between the IPv6 address and the port"),
+        (
+            "postgres://ann:s3cret@[::1]x/x",
+            "between the IPv6 address and the port",
+        ),
         ("postgres://ann:s3cret@db/x?host=other", "`host` twice"),
-        ("postgres://db/x?sslmode=require&sslmode=disable", "`sslmode` twice"),
+        (
+            "postgres://db/x?sslmode=require&sslmode=disable",
+            "`sslmode` twice",
+        ),
         ("postgres://db/x?s3cret", "without a value"),
         ("postgres://db/x?s3%20cret=x", "invalid parameter name"),
-        ("postgres://ann:s3cret@db/x?Pooling=true", "unknown parameter `Pooling`"),
+        (
+            "postgres://ann:s3cret@db/x?Pooling=true",
+            "unknown parameter `Pooling`",
+        ),
         ("postgres://db%0a/x", "control characters"),
         ("postgres://a%1bb@db/x", "control characters"),
         ("postgres://db/x%1b", "control characters"),
         ("postgres://db/x?host=@abstract", "has an unexpected `@`"),
         ("postgres://%40abstract/x", "abstract socket"),
         ("postgres://a%ee%80%80b@db/x", "not supported for login"),
-        ("postgres://db?dbname=postgres://s3cret", "is a connection string"),
-        ("postgres://db?connect_timeout=soon", "not a number of seconds"),
+        (
+            "postgres://db?dbname=postgres://s3cret",
+            "is a connection string",
+        ),
+        (
+            "postgres://db?connect_timeout=soon",
+            "not a number of seconds",
+        ),
     ] {
         let message = refused(&with_url(url), &homeless());
         assert!(message.contains(expected), "{url}: {message}");
@@ -102,12 +154,24 @@ fn the_variables_fill_what_the_url_leaves_open() {
         (
             "postgres://bob:pw@db:1/x",
             "bob@db:1/x",
-            ["--database-url", "--database-url", "--database-url", "--database-url", "--database-url"],
+            [
+                "--database-url",
+                "--database-url",
+                "--database-url",
+                "--database-url",
+                "--database-url",
+            ],
         ),
         (
             "postgres://bob@db",
             "bob@db:6000/pgdatabase",
-            ["--database-url", "PGPORT", "--database-url", "PGDATABASE", "PGPASSWORD"],
+            [
+                "--database-url",
+                "PGPORT",
+                "--database-url",
+                "PGDATABASE",
+                "PGPASSWORD",
+            ],
         ),
     ] {
         let target = resolved(url, &env).target;
@@ -125,10 +189,15 @@ fn the_variables_fill_what_the_url_leaves_open() {
 
 #[test]
 fn the_user_is_never_guessed() {
-    let target = resolve(&SettingsFlags::default(), &homeless()).unwrap().target;
+    let target = resolve(&SettingsFlags::default(), &homeless())
+        .unwrap()
+        .target;
     assert_eq!(target.user.value, "ann");
     assert_eq!(target.user.origin.to_string(), "operating system user");
-    assert_eq!(target.database.origin.to_string(), "default (the user name)");
+    assert_eq!(
+        target.database.origin.to_string(),
+        "default (the user name)"
+    );
     let nobody = Env::empty();
     assert!(refused(&SettingsFlags::default(), &nobody).contains("no user specified"));
 }
@@ -136,15 +205,32 @@ fn the_user_is_never_guessed() {
 #[test]
 fn without_a_host_a_server_s_socket_goes_before_localhost() {
     let folder = tempfile::tempdir().unwrap();
-    let env = homeless().with_socket_folder("/nonexistent").with_socket_folder(folder.path());
-    let host = |env: &Env| resolve(&SettingsFlags::default(), env).unwrap().target.server.host;
+    let env = homeless()
+        .with_socket_folder("/nonexistent")
+        .with_socket_folder(folder.path());
+    let host = |env: &Env| {
+        resolve(&SettingsFlags::default(), env)
+            .unwrap()
+            .target
+            .server
+            .host
+    };
     assert_eq!(host(&env).value, Host::Tcp("localhost".to_owned()));
     std::fs::write(folder.path().join(".s.PGSQL.5432"), "").unwrap();
     assert_eq!(host(&env).value, Host::Socket(folder.path().to_owned()));
-    assert_eq!(host(&env).origin.to_string(), "default (a server socket was found there)");
+    assert_eq!(
+        host(&env).origin.to_string(),
+        "default (a server socket was found there)"
+    );
     // A socket for another port belongs to another server.
-    assert_eq!(host(&env.clone().with("PGPORT", "5433")).value, Host::Tcp("localhost".to_owned()));
-    assert_eq!(host(&env.with("PGHOST", "db")).value, Host::Tcp("db".to_owned()));
+    assert_eq!(
+        host(&env.clone().with("PGPORT", "5433")).value,
+        Host::Tcp("localhost".to_owned())
+    );
+    assert_eq!(
+        host(&env.with("PGHOST", "db")).value,
+        Host::Tcp("db".to_owned())
+    );
 }
 
 #[test]
@@ -152,13 +238,22 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
     let env = homeless().with("PGHOSTADDR", "10.0.0.1");
     let target = resolved("postgres://db/x", &env).target;
     assert_eq!(target.to_string(), "ann@db:5432/x at 10.0.0.1");
-    assert_eq!(target.notes, ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]);
+    assert_eq!(
+        target.notes,
+        ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]
+    );
     let alone = resolved("postgres://", &env).target;
     assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;
-    assert_eq!((tunnel.to_string().as_str(), tunnel.notes.len()), ("ann@db:6543/x at ::1", 0));
+    assert_eq!(
+        (tunnel.to_string().as_str(), tunnel.notes.len()),
+        ("ann@db:6543/x at ::1", 0)
+    );
     let message = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
-    assert!(message.contains("hostaddr from --database-url is not an IP address"), "{message}");
+    assert!(
+        message.contains("hostaddr from --database-url is not an IP address"),
+        "{message}"
+    );
 }
 
 #[test]
@@ -174,7 +269,10 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
         ("postgres:///x?host=a,b&port=1,2", "ann@a:1,b:2/x"),
         ("host=a,b port=1,2 dbname=x", "ann@a:1,b:2/x"),
         ("Host=a:1,b;Port=2;Database=x", "ann@a:1,b:2/x"),
-        ("postgres://a,b/x?hostaddr=10.0.0.1,::1", "ann@a:5432,b:5432/x at 10.0.0.1,::1"),
+        (
+            "postgres://a,b/x?hostaddr=10.0.0.1,::1",
+            "ann@a:5432,b:5432/x at 10.0.0.1,::1",
+        ),
         ("postgres://a,[::1]:7/x", "ann@a:5432,[::1]:7/x"),
     ] {
         assert_eq!(resolved(url, &env).target.to_string(), expected, "{url}");
@@ -182,14 +280,28 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
     let target = resolved("postgres://a,b,c/x?target_session_attrs=read-write", &env).target;
     let passwords: Vec<_> = target
         .servers()
-        .map(|server| server.password.as_ref().map(|password| password.value.reveal()))
+        .map(|server| {
+            server
+                .password
+                .as_ref()
+                .map(|password| password.value.reveal())
+        })
         .collect();
     assert_eq!(passwords, [Some("of-a"), Some("of-b"), None]);
     for (url, expected) in [
         ("postgres://a,b,c/x?port=1,2", "different lengths (3 and 2)"),
-        ("postgres://a,b/x?hostaddr=::1", "different lengths (2 and 1)"),
-        ("postgres://a/x?target_session_attrs=master", "has an invalid value"),
-        ("postgres://a/x?load_balance_hosts=yes", "has an invalid value"),
+        (
+            "postgres://a,b/x?hostaddr=::1",
+            "different lengths (2 and 1)",
+        ),
+        (
+            "postgres://a/x?target_session_attrs=master",
+            "has an invalid value",
+        ),
+        (
+            "postgres://a/x?load_balance_hosts=yes",
+            "has an invalid value",
+        ),
     ] {
         let message = refused(&with_url(url), &env);
         assert!(message.contains(expected), "{url}: {message}");
@@ -210,7 +322,11 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
     ] {
         let target = resolved(string, &homeless()).target;
         assert_eq!(target.to_string(), "bob@db:5432/x", "{string}");
-        assert_eq!(target.server.password.unwrap().value.reveal(), "p@s#s", "{string}");
+        assert_eq!(
+            target.server.password.unwrap().value.reveal(),
+            "p@s#s",
+            "{string}"
+        );
     }
     for (string, password) in [
         ("Host=db;Password=\"a;b\"\"c\"", "a;b\"c"),
@@ -218,12 +334,22 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         (r"host=db password='a b\'c'", "a b'c"),
         ("host=db password=a;b", "a;b"),
     ] {
-        let found = resolved(string, &homeless()).target.server.password.unwrap();
+        let found = resolved(string, &homeless())
+            .target
+            .server
+            .password
+            .unwrap();
         assert_eq!(found.value.reveal(), password, "{string}");
     }
     let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
-    assert_eq!(mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"), "require");
-    assert_eq!(mode("jdbc:postgresql://db/x?ssl=true&sslmode=require"), "require");
+    assert_eq!(
+        mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"),
+        "require"
+    );
+    assert_eq!(
+        mode("jdbc:postgresql://db/x?ssl=true&sslmode=require"),
+        "require"
+    );
 }
 
 #[test]
@@ -234,49 +360,109 @@ fn a_service_goes_between_the_string_and_the_variables() {
         &home.path().join(".pg_service.conf"),
         "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n[last]\nhost=no\n",
     );
-    write(&of_all.join("pg_service.conf"), "[billing]\nhost=billing\n[orders]\nhost=no\n");
-    let env = surroundings(home.path()).with("PGSYSCONFDIR", of_all.as_os_str()).with("PGPORT", "1");
-    let of_variable = |name: &str| resolve(&SettingsFlags::default(), &env.clone().with("PGSERVICE", name));
+    write(
+        &of_all.join("pg_service.conf"),
+        "[billing]\nhost=billing\n[orders]\nhost=no\n",
+    );
+    let env = surroundings(home.path())
+        .with("PGSYSCONFDIR", of_all.as_os_str())
+        .with("PGPORT", "1");
+    let of_variable = |name: &str| {
+        resolve(
+            &SettingsFlags::default(),
+            &env.clone().with("PGSERVICE", name),
+        )
+    };
     let target = of_variable("orders").unwrap().target;
     assert_eq!(target.to_string(), "bob@db:6000/bob");
-    assert_eq!(target.server.host.origin.to_string(), "service orders in ~/.pg_service.conf");
-    assert_eq!(of_variable("billing").unwrap().target.to_string(), "ann@billing:1/ann");
-    for string in ["postgres://?service=orders&dbname=x", "service=orders dbname=x"] {
+    assert_eq!(
+        target.server.host.origin.to_string(),
+        "service orders in ~/.pg_service.conf"
+    );
+    assert_eq!(
+        of_variable("billing").unwrap().target.to_string(),
+        "ann@billing:1/ann"
+    );
+    for string in [
+        "postgres://?service=orders&dbname=x",
+        "service=orders dbname=x",
+    ] {
         assert_eq!(resolved(string, &env).target.to_string(), "bob@db:6000/x");
     }
-    let named = env.clone().with("PGSERVICE", "orders").with("PGSERVICEFILE", "etc/pg_service.conf");
-    assert_eq!(resolved("postgres:///x", &named).target.to_string(), "ann@no:1/x");
+    let named = env
+        .clone()
+        .with("PGSERVICE", "orders")
+        .with("PGSERVICEFILE", "etc/pg_service.conf");
+    assert_eq!(
+        resolved("postgres:///x", &named).target.to_string(),
+        "ann@no:1/x"
+    );
 
-    let message = refused(&SettingsFlags::default(), &env.clone().with("PGSERVICE", "gone"));
-    assert!(message.contains("unknown service `gone` (from PGSERVICE)"), "{message}");
+    let message = refused(
+        &SettingsFlags::default(),
+        &env.clone().with("PGSERVICE", "gone"),
+    );
+    assert!(
+        message.contains("unknown service `gone` (from PGSERVICE)"),
+        "{message}"
+    );
     for (line, expected) in [
         ("s3cret", "line 2: expected `key=value`"),
         ("s3cret=x", "line 2: unknown libpq parameter"),
-        ("service=other", "line 2: a service cannot refer to another service"),
+        (
+            "service=other",
+            "line 2: a service cannot refer to another service",
+        ),
     ] {
         write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
         let message = refused(&with_url("service=bad servicefile=bad"), &env);
-        assert!(message.contains(expected) && !message.contains("s3cret"), "{message}");
+        assert!(
+            message.contains(expected) && !message.contains("s3cret"),
+            "{message}"
+        );
     }
 }
 
 #[test]
 fn the_password_file_is_asked_last() {
     let home = tempfile::tempdir().unwrap();
-    write(&home.path().join(".pgpass"), "db:*:*:ann:from-file\nlocalhost:*:*:*:local\n");
+    write(
+        &home.path().join(".pgpass"),
+        "db:*:*:ann:from-file\nlocalhost:*:*:*:local\n",
+    );
     let env = surroundings(home.path());
     let password = |url: &str, env: &Env| {
         let password = resolved(url, env).target.server.password;
-        password.map(|password| (password.value.reveal().to_owned(), password.origin.to_string()))
+        password.map(|password| {
+            (
+                password.value.reveal().to_owned(),
+                password.origin.to_string(),
+            )
+        })
     };
     let pair = |password: &str, origin: &str| Some((password.to_owned(), origin.to_owned()));
-    assert_eq!(password("postgres://db", &env), pair("from-file", "~/.pgpass"));
+    assert_eq!(
+        password("postgres://db", &env),
+        pair("from-file", "~/.pgpass")
+    );
     assert_eq!(password("postgres://bob@db", &env), None);
-    assert_eq!(password("postgres:///x?host=/tmp", &env), pair("local", "~/.pgpass"));
-    assert_eq!(password("postgres://ann:own@db", &env), pair("own", "--database-url"));
-    assert_eq!(password("postgres://db?password=own", &env), pair("own", "--database-url"));
+    assert_eq!(
+        password("postgres:///x?host=/tmp", &env),
+        pair("local", "~/.pgpass")
+    );
+    assert_eq!(
+        password("postgres://ann:own@db", &env),
+        pair("own", "--database-url")
+    );
+    assert_eq!(
+        password("postgres://db?password=own", &env),
+        pair("own", "--database-url")
+    );
     let with_variable = env.clone().with("PGPASSWORD", "variable");
-    assert_eq!(password("postgres://db", &with_variable), pair("variable", "PGPASSWORD"));
+    assert_eq!(
+        password("postgres://db", &with_variable),
+        pair("variable", "PGPASSWORD")
+    );
     assert_eq!(
         password("postgres://db", &env.clone().with("PGPASSWORD", "")),
         pair("from-file", "~/.pgpass")
@@ -284,10 +470,19 @@ fn the_password_file_is_asked_last() {
 
     let other = home.path().join("other");
     write(&other, "*:*:*:*:other");
-    assert_eq!(password("postgres://db", &env.clone().with("PGPASSFILE", "other")), pair("other", "~/other"));
-    assert_eq!(password("postgres://db?passfile=other", &env), pair("other", "~/other"));
+    assert_eq!(
+        password("postgres://db", &env.clone().with("PGPASSFILE", "other")),
+        pair("other", "~/other")
+    );
+    assert_eq!(
+        password("postgres://db?passfile=other", &env),
+        pair("other", "~/other")
+    );
     // A named password file does not fall back to the default one.
-    assert_eq!(password("postgres://db", &env.with("PGPASSFILE", "missing")), None);
+    assert_eq!(
+        password("postgres://db", &env.with("PGPASSFILE", "missing")),
+        None
+    );
 }
 
 #[test]
@@ -311,8 +506,14 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
 #[test]
 fn no_text_of_the_settings_holds_the_password() {
     let settings = resolved("postgres://ann:s3cret@db/x", &homeless());
-    assert!(!format!("{settings:?} {} {:?}", settings.target, settings.describe()).contains("s3cret"));
-    let password = settings.describe().into_iter().find(|row| row.key == "password").unwrap();
+    assert!(
+        !format!("{settings:?} {} {:?}", settings.target, settings.describe()).contains("s3cret")
+    );
+    let password = settings
+        .describe()
+        .into_iter()
+        .find(|row| row.key == "password")
+        .unwrap();
     assert_eq!(password.value.as_deref(), Some("***"));
     assert_eq!(password.origin.as_deref(), Some("--database-url"));
 }
@@ -320,12 +521,18 @@ fn no_text_of_the_settings_holds_the_password() {
 #[test]
 fn strings_that_the_drivers_accept_are_accepted() {
     for (string, expected) in [
-        ("Host=db;Username=ann;Include Failed Batched Command=true", "ann@db:5432/ann any prefer"),
+        (
+            "Host=db;Username=ann;Include Failed Batched Command=true",
+            "ann@db:5432/ann any prefer",
+        ),
         (
             "Host=[::1]:5433, [::2];Port=6;Username=On Call;Database=my shop",
             "On Call@[::1]:5433,[::2]:6/my shop any prefer",
         ),
-        ("Host=db;Username=ann;SSL Mode=VerifyFull", "ann@db:5432/ann any verify-full system"),
+        (
+            "Host=db;Username=ann;SSL Mode=VerifyFull",
+            "ann@db:5432/ann any verify-full system",
+        ),
         (
             "Host=a,b;Username=ann;Target Session Attributes=prefer-primary",
             "ann@a:5432,b:5432/ann prefer-primary prefer",
@@ -334,18 +541,37 @@ fn strings_that_the_drivers_accept_are_accepted() {
             "jdbc:postgresql://db/x?user=ann&ssl=false&targetServerType=preferPrimary",
             "ann@db:5432/x prefer-primary prefer",
         ),
-        ("jdbc:postgresql://db/x?user=ann&ssl=true", "ann@db:5432/x any verify-full system"),
+        (
+            "jdbc:postgresql://db/x?user=ann&ssl=true",
+            "ann@db:5432/x any verify-full system",
+        ),
     ] {
         let target = resolved(string, &homeless()).target;
-        let roots =
-            target.root_certificates.as_ref().map(|roots| format!(" {}", roots.value)).unwrap_or_default();
-        assert_eq!(format!("{target} {} {}{roots}", target.wanted.value, target.sslmode.value), expected);
+        let roots = target
+            .root_certificates
+            .as_ref()
+            .map(|roots| format!(" {}", roots.value))
+            .unwrap_or_default();
+        assert_eq!(
+            format!(
+                "{target} {} {}{roots}",
+                target.wanted.value, target.sslmode.value
+            ),
+            expected
+        );
     }
-    let target = resolved("Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"", &homeless()).target;
+    let target = resolved(
+        "Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"",
+        &homeless(),
+    )
+    .target;
     assert_eq!(target.search_path, ["orders", "public", "My Shop"]);
     // libpq still needs a root certificate.
     assert!(
-        refused(&with_url("host=db user=ann sslmode=verify-full"), &homeless())
-            .contains("needs a root certificate")
+        refused(
+            &with_url("host=db user=ann sslmode=verify-full"),
+            &homeless()
+        )
+        .contains("needs a root certificate")
     );
 }

@@ -18,7 +18,8 @@ use crate::error::{ExitStatus, Result};
 pub(in crate::store) const IN_TIME: Duration = Duration::from_millis(500);
 
 /// Ends the savepoint `within`, and with it the timeouts and failures since it was set.
-pub(in crate::store) const LEAVE_SAVEPOINT: &str = "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
+pub(in crate::store) const LEAVE_SAVEPOINT: &str =
+    "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
 type Answer = Result<Reply, sqlx::Error>;
 
@@ -38,7 +39,11 @@ impl ReadTx<'_> {
             .unzip();
         let answers = self.run_isolated(&questions, None).await;
         let answered = texts.into_iter().zip(answers).zip(&questions);
-        self.answers.0.extend(answered.filter(|(_, question)| question.asks()).map(|(answer, _)| answer));
+        self.answers.0.extend(
+            answered
+                .filter(|(_, question)| question.asks())
+                .map(|(answer, _)| answer),
+        );
     }
 
     /// Drops the prefetched results. What was read before a lock or a change says nothing about the time after it.
@@ -55,16 +60,31 @@ impl ReadTx<'_> {
         if self.answers.0.is_empty() || !questions.iter().any(Statement::asks) {
             return None;
         }
-        let texts: Vec<String> = questions.iter().map(|one| self.text_of(one)).collect::<Option<_>>()?;
-        let mut asked = questions.iter().zip(&texts).filter(|(question, _)| question.asks());
+        let texts: Vec<String> = questions
+            .iter()
+            .map(|one| self.text_of(one))
+            .collect::<Option<_>>()?;
+        let mut asked = questions
+            .iter()
+            .zip(&texts)
+            .filter(|(question, _)| question.asks());
         if !asked.all(|(_, text)| self.answers.0.contains_key(text)) {
             return None;
         }
-        Some(texts.iter().map(|text| self.answers.0.remove(text).unwrap_or(Ok(Reply::default()))).collect())
+        Some(
+            texts
+                .iter()
+                .map(|text| self.answers.0.remove(text).unwrap_or(Ok(Reply::default())))
+                .collect(),
+        )
     }
 
     /// Like [`take_answers`](Self::take_answers), but the first failure fails all.
-    pub(super) fn foreseen(&mut self, doing: &str, questions: &[Statement]) -> Option<Result<Vec<Reply>>> {
+    pub(super) fn foreseen(
+        &mut self,
+        doing: &str,
+        questions: &[Statement],
+    ) -> Option<Result<Vec<Reply>>> {
         let answers = self.take_answers(questions)?.into_iter().zip(questions);
         let reply = |(answer, question): (Answer, &Statement)| {
             answer.map_err(|error| failure(question.doing.unwrap_or(doing), error))
@@ -81,7 +101,10 @@ impl ReadTx<'_> {
     ) -> Result<[Option<Vec<PgRow>>; N]> {
         let answers = match self.take_answers(&questions) {
             Some(answers) => answers,
-            None => self.run_isolated(&questions, Some(limit.unwrap_or(IN_TIME))).await,
+            None => {
+                self.run_isolated(&questions, Some(limit.unwrap_or(IN_TIME)))
+                    .await
+            }
         };
         let mut rows = std::array::from_fn(|_| None);
         for (rows, answer) in rows.iter_mut().zip(answers) {
@@ -96,7 +119,11 @@ impl ReadTx<'_> {
 
     /// Runs statements so that one failure does not affect the others. This takes one message, plus one per failure.
     /// There are fewer answers than questions only if the transaction was aborted.
-    async fn run_isolated(&mut self, questions: &[Statement], limit: Option<Duration>) -> Vec<Answer> {
+    async fn run_isolated(
+        &mut self,
+        questions: &[Statement],
+        limit: Option<Duration>,
+    ) -> Vec<Answer> {
         if !questions.iter().any(Statement::asks) {
             return questions.iter().map(|_| Ok(Reply::default())).collect();
         }
@@ -107,7 +134,13 @@ impl ReadTx<'_> {
             // Rolling back to the savepoint discarded the earlier settings.
             let settings = done.iter().filter(|question| question.sets()).cloned();
             let mut message = vec![Wire::Text(begin.to_owned())];
-            message.extend(limit.map(Statement::limit).into_iter().chain(settings).map(|one| self.wire(one)));
+            message.extend(
+                limit
+                    .map(Statement::limit)
+                    .into_iter()
+                    .chain(settings)
+                    .map(|one| self.wire(one)),
+            );
             let first = message.len();
             message.extend(open.iter().map(|question| self.wire(question.clone())));
             message.push(Wire::Text(LEAVE_SAVEPOINT.to_owned()));

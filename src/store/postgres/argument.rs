@@ -56,8 +56,14 @@ impl Argument for Instant {
 
 impl Argument for PgInterval {
     fn literal(&self) -> Option<String> {
-        let Self { months, days, microseconds } = self;
-        Some(constant(&format!("{months} months {days} days {microseconds} microseconds")))
+        let Self {
+            months,
+            days,
+            microseconds,
+        } = self;
+        Some(constant(&format!(
+            "{months} months {days} days {microseconds} microseconds"
+        )))
     }
 }
 
@@ -81,7 +87,8 @@ impl<T> Argument for Json<T> {
 
 impl<T: Argument> Argument for Option<T> {
     fn literal(&self) -> Option<String> {
-        self.as_ref().map_or_else(|| Some("NULL".to_owned()), T::literal)
+        self.as_ref()
+            .map_or_else(|| Some("NULL".to_owned()), T::literal)
     }
 }
 
@@ -119,7 +126,12 @@ mod tests {
         assert_eq!(Some(vec![Some("a".to_owned())]).literal(), None);
         assert_eq!(json!(1).literal(), None);
         assert_eq!(vec![Json(1)].literal(), None);
-        assert!(!ServiceName("orders".to_owned()).literal().unwrap().contains("orders"));
+        assert!(
+            !ServiceName("orders".to_owned())
+                .literal()
+                .unwrap()
+                .contains("orders")
+        );
     }
 
     #[test]

@@ -24,7 +24,10 @@ pub(in crate::store) struct Queue {
 
 impl Queue {
     pub fn starting_with(command: String) -> Self {
-        Self { commands: vec![command], is_urgent: true }
+        Self {
+            commands: vec![command],
+            is_urgent: true,
+        }
     }
 
     /// Queues a command that has to run before the next statement.
@@ -54,16 +57,28 @@ impl ReadTx<'_> {
         statements: [Statement; N],
     ) -> Result<[Vec<PgRow>; N]> {
         let mut replies = self.run(doing, statements.into()).await?.into_iter();
-        Ok(std::array::from_fn(|_| replies.next().unwrap_or_default().rows))
+        Ok(std::array::from_fn(|_| {
+            replies.next().unwrap_or_default().rows
+        }))
     }
 
     /// Returns one reply for each statement, from the prefetched results if they are all there.
-    pub(super) async fn run(&mut self, doing: &str, statements: Vec<Statement>) -> Result<Vec<Reply>> {
+    pub(super) async fn run(
+        &mut self,
+        doing: &str,
+        statements: Vec<Statement>,
+    ) -> Result<Vec<Reply>> {
         if let Some(replies) = self.foreseen(doing, &statements) {
             return replies;
         }
-        let doings: Vec<&str> = statements.iter().map(|one| one.doing.unwrap_or(doing)).collect();
-        let wires = statements.into_iter().map(|statement| self.wire(statement)).collect();
+        let doings: Vec<&str> = statements
+            .iter()
+            .map(|one| one.doing.unwrap_or(doing))
+            .collect();
+        let wires = statements
+            .into_iter()
+            .map(|statement| self.wire(statement))
+            .collect();
         let begun = Instant::now();
         let (replies, failed) = self.send(wires).await;
         if let Some(error) = failed {
@@ -75,7 +90,11 @@ impl ReadTx<'_> {
     }
 
     /// Runs a statement that can't fail and whose result is not needed. If it goes as text, it waits for the next one.
-    pub(in crate::store) async fn enqueue(&mut self, doing: &str, statement: Statement) -> Result<()> {
+    pub(in crate::store) async fn enqueue(
+        &mut self,
+        doing: &str,
+        statement: Statement,
+    ) -> Result<()> {
         match self.wire(statement.clone()) {
             Wire::Text(text) => self.queue.push(text),
             Wire::Bound(_) => drop(self.run(doing, vec![statement]).await?),
@@ -94,13 +113,18 @@ impl ReadTx<'_> {
         (replies, failed)
     }
 
-    async fn send_until_failure(&mut self, wires: Vec<Wire>, replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+    async fn send_until_failure(
+        &mut self,
+        wires: Vec<Wire>,
+        replies: &mut Vec<Reply>,
+    ) -> sqlx::Result<()> {
         let mut texts = Vec::new();
         for wire in wires {
             match wire {
                 Wire::Text(text) => texts.push(text),
                 Wire::Bound(bound) => {
-                    self.send_texts(&std::mem::take(&mut texts), replies).await?;
+                    self.send_texts(&std::mem::take(&mut texts), replies)
+                        .await?;
                     replies.push(self.send_bound(bound).await?);
                 }
             }
@@ -114,21 +138,38 @@ impl ReadTx<'_> {
         let mut outcome = Ok(());
         if self.queue.is_urgent || texts.iter().any(|text| !text.is_empty()) {
             let queued = std::mem::take(&mut self.queue).commands;
-            let message = queued.iter().chain(texts).map(String::as_str).collect::<Vec<_>>().join(";\n");
-            let results = self.connection.fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
+            let message = queued
+                .iter()
+                .chain(texts)
+                .map(String::as_str)
+                .collect::<Vec<_>>()
+                .join(";\n");
+            let results = self
+                .connection
+                .fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
             outcome = receive(results, &mut received).await;
             received.drain(..queued.len().min(received.len()));
         }
         // The server sends no reply to an empty statement.
         let mut received = received.into_iter();
-        let reply_to = |text: &String| if text.is_empty() { Some(Reply::default()) } else { received.next() };
+        let reply_to = |text: &String| {
+            if text.is_empty() {
+                Some(Reply::default())
+            } else {
+                received.next()
+            }
+        };
         replies.extend(texts.iter().map_while(reply_to));
         outcome
     }
 
     async fn send_bound(&mut self, bound: Bound) -> sqlx::Result<Reply> {
         let mut received = Vec::new();
-        receive(self.connection.fetch_many(bound.into_query()?), &mut received).await?;
+        receive(
+            self.connection.fetch_many(bound.into_query()?),
+            &mut received,
+        )
+        .await?;
         Ok(received.pop().unwrap_or_default())
     }
 
@@ -155,7 +196,10 @@ async fn receive(mut results: Results<'_>, replies: &mut Vec<Reply>) -> sqlx::Re
         match result {
             Either::Right(row) => rows.push(row),
             Either::Left(done) => {
-                replies.push(Reply { rows: std::mem::take(&mut rows), changed: done.rows_affected() });
+                replies.push(Reply {
+                    rows: std::mem::take(&mut rows),
+                    changed: done.rows_affected(),
+                });
             }
         }
     }

@@ -23,10 +23,16 @@ queries! {
 /// A backend is cancelled only if it is still in our transaction, because behind a pooler it may serve another client
 /// by now. This is best effort: if the server is unreachable, it notices the closed connection by itself.
 pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) {
-    let (Some(server), false) = (progress.server(), backends.is_empty()) else { return };
-    let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else { return };
+    let (Some(server), false) = (progress.server(), backends.is_empty()) else {
+        return;
+    };
+    let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else {
+        return;
+    };
     for backend in backends {
-        let cancel = bare(CANCEL).bind(backend.pid).bind(Instant::from_pg_micros(backend.started));
+        let cancel = bare(CANCEL)
+            .bind(backend.pid)
+            .bind(Instant::from_pg_micros(backend.started));
         let _ = cancel.execute(&mut connection).await;
     }
     let _ = connection.close().await;

@@ -141,7 +141,11 @@ impl<'c> AuditedTx<'c> {
 
     /// Says what an error in this transaction undoes. Earlier chunks of its operation stay done.
     pub fn lost(&self) -> &'static str {
-        if self.chunk().is_some() { "the current chunk was not applied" } else { "nothing was changed" }
+        if self.chunk().is_some() {
+            "the current chunk was not applied"
+        } else {
+            "nothing was changed"
+        }
     }
 
     /// Turns the transaction into a dry run.
@@ -150,7 +154,11 @@ impl<'c> AuditedTx<'c> {
     }
 
     /// Runs a statement and returns the number of rows it changed.
-    pub(in crate::store) async fn execute(&mut self, doing: &str, statement: Statement) -> Result<u64> {
+    pub(in crate::store) async fn execute(
+        &mut self,
+        doing: &str,
+        statement: Statement,
+    ) -> Result<u64> {
         let replies = self.read.run(doing, vec![statement]).await?;
         Ok(replies.iter().map(|reply| reply.changed).sum())
     }
@@ -159,7 +167,10 @@ impl<'c> AuditedTx<'c> {
     ///
     /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the inner error says why. Any
     /// other failure is returned as the outer error.
-    pub async fn attempt<T>(&mut self, work: impl AsyncFnOnce(&mut Self) -> Result<T>) -> Result<Result<T>> {
+    pub async fn attempt<T>(
+        &mut self,
+        work: impl AsyncFnOnce(&mut Self) -> Result<T>,
+    ) -> Result<Result<T>> {
         let recorded = self.recorded.clone();
         // The name is unique, so that a savepoint that was never set can't be mistaken for an outer one.
         self.attempts += 1;
@@ -168,13 +179,17 @@ impl<'c> AuditedTx<'c> {
         self.forget_prefetched();
         match work(self).await {
             Ok(value) => {
-                self.read.queue.push_for_later(format!("RELEASE {savepoint}"));
+                self.read
+                    .queue
+                    .push_for_later(format!("RELEASE {savepoint}"));
                 Ok(Ok(value))
             }
             Err(error) if error.status() == ExitStatus::Failed => {
                 self.recorded = recorded;
                 let back = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
-                self.read.control("roll back to the savepoint", &back).await?;
+                self.read
+                    .control("roll back to the savepoint", &back)
+                    .await?;
                 Ok(Err(error))
             }
             Err(error) => Err(error),

@@ -25,7 +25,10 @@ pub(in crate::store) struct Bounds {
 
 impl Bounds {
     pub fn new(depth: Depth) -> Self {
-        Self { depth, ..Self::default() }
+        Self {
+            depth,
+            ..Self::default()
+        }
     }
 
     pub fn leave_out(&self, what: String) {

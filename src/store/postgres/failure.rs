@@ -12,18 +12,22 @@ const NEEDS_APPROVER: &str = "WB001";
 
 /// Turns an error of the driver into one for the user. `doing` completes "could not ..".
 pub fn failure(doing: &str, error: sqlx::Error) -> Error {
-    let Some(database) =
-        error.as_database_error().and_then(|error| error.try_downcast_ref::<PgDatabaseError>())
+    let Some(database) = error
+        .as_database_error()
+        .and_then(|error| error.try_downcast_ref::<PgDatabaseError>())
     else {
         return driver_failure(doing, error);
     };
     // This function is called inside other queries, whose descriptions would hide that the liveness check failed.
-    let doing =
-        if [Some(database.message()), database.r#where()].iter().flatten().any(|text| text.contains(RULE)) {
-            "call the service's wh_instance_is_live function to find live instances"
-        } else {
-            doing
-        };
+    let doing = if [Some(database.message()), database.r#where()]
+        .iter()
+        .flatten()
+        .any(|text| text.contains(RULE))
+    {
+        "call the service's wh_instance_is_live function to find live instances"
+    } else {
+        doing
+    };
     let (status, hint) = classify(database.code());
     let mut failure = Error::new(status, format!("could not {doing}"));
     if let Some(hint) = hint {
@@ -36,9 +40,14 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
             .hint(
                 "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
             );
-    } else if database.r#where().is_some_and(|context| context.contains("require_full_view")) {
+    } else if database
+        .r#where()
+        .is_some_and(|context| context.contains("require_full_view"))
+    {
         let grants = command!("migrate grants --role NAME --requester");
-        failure = failure.hint(format!("a requester needs the privileges listed by {grants}"));
+        failure = failure.hint(format!(
+            "a requester needs the privileges listed by {grants}"
+        ));
         failure = failure.hint("if the tables have row-level security, it also needs BYPASSRLS");
     } else if database.code() == "42501" {
         let grants = command!("migrate grants --role NAME");
@@ -46,12 +55,17 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     }
     if status == ExitStatus::Schema {
         let doctor = command!("doctor");
-        failure = failure.hint(format!("the schema is not what this command expects; run {doctor}"));
+        failure = failure.hint(format!(
+            "the schema is not what this command expects; run {doctor}"
+        ));
     }
     if let Some(hint) = database.hint() {
         failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
-    failure.because(Refusal { code: database.code().to_owned(), message: database.message().to_owned() })
+    failure.because(Refusal {
+        code: database.code().to_owned(),
+        message: database.message().to_owned(),
+    })
 }
 
 /// The server's error, without the source location that the driver adds.
@@ -65,7 +79,8 @@ pub struct Refusal {
 
 /// Whether our schema refused a change because it needs an approver.
 pub fn needs_approver(error: &Error) -> bool {
-    let refusal = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<Refusal>());
+    let refusal =
+        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<Refusal>());
     refusal.is_some_and(|refusal| refusal.code == NEEDS_APPROVER)
 }
 
@@ -79,22 +94,34 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
             ExitStatus::Conflict,
             Some("the change conflicted with another transaction and was rolled back; try again"),
         ),
-        "57014" => (ExitStatus::Timeout, Some("narrow the query or raise `--statement-timeout`")),
+        "57014" => (
+            ExitStatus::Timeout,
+            Some("narrow the query or raise `--statement-timeout`"),
+        ),
         "25P03" | "25P04" => (ExitStatus::Timeout, None),
         "2201B" => (
             ExitStatus::Usage,
-            Some("use PostgreSQL regular expression syntax; escape special characters with a backslash"),
+            Some(
+                "use PostgreSQL regular expression syntax; escape special characters with a backslash",
+            ),
         ),
         // These three are our own (migration 0008).
         NEEDS_APPROVER => (ExitStatus::Declined, None),
         "WB002" => (ExitStatus::Conflict, None),
-        "WB003" => (ExitStatus::Forbidden, Some("ask an approver who logs in with their own database role")),
+        "WB003" => (
+            ExitStatus::Forbidden,
+            Some("ask an approver who logs in with their own database role"),
+        ),
         "42501" => (ExitStatus::Forbidden, None),
-        "25006" => (ExitStatus::Forbidden, Some("this server is read-only; connect to the primary")),
+        "25006" => (
+            ExitStatus::Forbidden,
+            Some("this server is read-only; connect to the primary"),
+        ),
         "42P01" | "42703" | "42883" | "3F000" | "42725" => (ExitStatus::Schema, None),
-        "57P01" | "57P02" | "57P03" | "57P05" => {
-            (ExitStatus::Unavailable, Some("try again when the server is back"))
-        }
+        "57P01" | "57P02" | "57P03" | "57P05" => (
+            ExitStatus::Unavailable,
+            Some("try again when the server is back"),
+        ),
         "53300" | "53400" | "53100" | "53200" => (ExitStatus::Unavailable, None),
         code if code.starts_with("08") => (ExitStatus::Unavailable, None),
         _ => (ExitStatus::Failed, None),
@@ -105,26 +132,30 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
 pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
     const CHARACTER_NOT_IN_REPERTOIRE: &str = "22021";
 
-    let mut causes = std::iter::successors(std::error::Error::source(error), |cause| cause.source());
+    let mut causes =
+        std::iter::successors(std::error::Error::source(error), |cause| cause.source());
     causes.any(|cause| {
-        let code = cause.downcast_ref::<Refusal>().map(|refusal| refusal.code.as_str());
+        let code = cause
+            .downcast_ref::<Refusal>()
+            .map(|refusal| refusal.code.as_str());
         code == Some(CHARACTER_NOT_IN_REPERTOIRE) || cause.is::<std::str::Utf8Error>()
     })
 }
 
 fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
     match error {
-        sqlx::Error::Io(_) | sqlx::Error::Tls(_) | sqlx::Error::WorkerCrashed | sqlx::Error::PoolClosed => {
-            Error::new(
-                ExitStatus::Unavailable,
-                format!("could not {doing}: the connection to the server was lost"),
-            )
-            .hint(format!(
-                "try again when the server is back; {} shows whether a change was recorded",
-                command!("audit list")
-            ))
-            .because(error)
-        }
+        sqlx::Error::Io(_)
+        | sqlx::Error::Tls(_)
+        | sqlx::Error::WorkerCrashed
+        | sqlx::Error::PoolClosed => Error::new(
+            ExitStatus::Unavailable,
+            format!("could not {doing}: the connection to the server was lost"),
+        )
+        .hint(format!(
+            "try again when the server is back; {} shows whether a change was recorded",
+            command!("audit list")
+        ))
+        .because(error),
         sqlx::Error::ColumnDecode { ref source, .. }
             if source.is::<std::str::Utf8Error>() || source.is::<serde_json::Error>() =>
         {

@@ -7,7 +7,9 @@ use chrono::{DateTime, Utc};
 use serde_json::Value;
 use sqlx::encode::IsNull;
 use sqlx::error::BoxDynError;
-use sqlx::postgres::{PgArgumentBuffer, PgHasArrayType, PgTypeInfo, PgValueFormat, PgValueRef, Postgres};
+use sqlx::postgres::{
+    PgArgumentBuffer, PgHasArrayType, PgTypeInfo, PgValueFormat, PgValueRef, Postgres,
+};
 use sqlx::{Decode, Encode, Type};
 
 use crate::domain::tools::instant::Instant;
@@ -31,7 +33,9 @@ impl<'r> Decode<'r, Postgres> for Instant {
                 let bytes: [u8; 8] = value.as_bytes()?.try_into()?;
                 Ok(Self::from_pg_micros(i64::from_be_bytes(bytes)))
             }
-            PgValueFormat::Text => Ok(parse(value.as_str()?).ok_or("a timestamp in another format")?),
+            PgValueFormat::Text => {
+                Ok(parse(value.as_str()?).ok_or("a timestamp in another format")?)
+            }
         }
     }
 }
@@ -60,14 +64,21 @@ fn parse(text: &str) -> Option<Instant> {
         "-infinity" => return Some(Instant::NegInfinity),
         _ => {}
     }
-    let (text, before_christ) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
+    let (text, before_christ) = text
+        .strip_suffix(" BC")
+        .map_or((text, false), |text| (text, true));
     let (date, time) = text.strip_suffix("+00")?.split_once(' ')?;
     let (year, date) = date.split_once('-')?;
     let (month, day) = date.split_once('-')?;
     let year: i64 = year.parse().ok()?;
     // The year before 1 is 1 BC.
     let year = if before_christ { 1 - year } else { year };
-    Instant::from_date(year, month.parse().ok()?, day.parse().ok()?, time.parse().ok()?)
+    Instant::from_date(
+        year,
+        month.parse().ok()?,
+        day.parse().ok()?,
+        time.parse().ok()?,
+    )
 }
 
 #[cfg(test)]
@@ -89,8 +100,13 @@ mod tests {
         }
         assert_eq!(parse("infinity"), Some(Instant::Infinity));
         assert_eq!(parse("-infinity"), Some(Instant::NegInfinity));
-        for text in ["", "2026-11-30", "2026-11-30 22:07:02+01", "30.11.2026 22:07:02 UTC", "x-1-1 0:0:0+00"]
-        {
+        for text in [
+            "",
+            "2026-11-30",
+            "2026-11-30 22:07:02+01",
+            "30.11.2026 22:07:02 UTC",
+            "x-1-1 0:0:0+00",
+        ] {
             assert_eq!(parse(text), None, "{text}");
         }
     }

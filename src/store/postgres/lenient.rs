@@ -31,7 +31,9 @@ impl Decode<'_, Postgres> for LossyText {
         if value.is_null() {
             return Ok(Self(None));
         }
-        Ok(Self(Some(String::from_utf8_lossy(value.as_bytes()?).into_owned())))
+        Ok(Self(Some(
+            String::from_utf8_lossy(value.as_bytes()?).into_owned(),
+        )))
     }
 }
 
@@ -63,10 +65,17 @@ impl Type<Postgres> for AnyDepth {
 impl Decode<'_, Postgres> for AnyDepth {
     fn decode(value: PgValueRef<'_>) -> Result<Self, BoxDynError> {
         // Binary jsonb starts with a version byte.
-        let has_version = value.format() == PgValueFormat::Binary && value.type_info().name() == "JSONB";
-        let text =
-            String::from_utf8_lossy(value.as_bytes()?.get(usize::from(has_version)..).unwrap_or_default());
-        Ok(Self(serde_json::from_str(&text).or_else(|_| top_levels(&text, LEVELS))?))
+        let has_version =
+            value.format() == PgValueFormat::Binary && value.type_info().name() == "JSONB";
+        let text = String::from_utf8_lossy(
+            value
+                .as_bytes()?
+                .get(usize::from(has_version)..)
+                .unwrap_or_default(),
+        );
+        Ok(Self(
+            serde_json::from_str(&text).or_else(|_| top_levels(&text, LEVELS))?,
+        ))
     }
 }
 
@@ -78,9 +87,14 @@ fn top_levels(json: &str, levels: usize) -> serde_json::Result<Value> {
         Some('{') => {
             let fields: std::collections::BTreeMap<String, &RawValue> = serde_json::from_str(json)?;
             let fields = fields.into_iter().map(|(key, raw)| Ok((key, below(raw)?)));
-            fields.collect::<serde_json::Result<Map<_, _>>>().map(Value::Object)
+            fields
+                .collect::<serde_json::Result<Map<_, _>>>()
+                .map(Value::Object)
         }
-        Some('[') => serde_json::from_str::<Vec<&RawValue>>(json)?.into_iter().map(below).collect(),
+        Some('[') => serde_json::from_str::<Vec<&RawValue>>(json)?
+            .into_iter()
+            .map(below)
+            .collect(),
         _ => serde_json::from_str(json),
     }
 }

@@ -52,14 +52,22 @@ impl Store {
     /// to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
         let doing = "acquire the named lock";
-        let connect::Opened { mut connection, target } =
-            connect::open(self.target(), self.limits().connect).await?;
+        let connect::Opened {
+            mut connection,
+            target,
+        } = connect::open(self.target(), self.limits().connect).await?;
         self.stay_on(target);
         // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
-        sqlx::raw_sql(begin).execute(&mut connection).await.map_err(|error| failure(doing, error))?;
+        sqlx::raw_sql(begin)
+            .execute(&mut connection)
+            .await
+            .map_err(|error| failure(doing, error))?;
         let lasting = bare(LAST);
-        lasting.execute(&mut connection).await.map_err(|error| failure(doing, error))?;
+        lasting
+            .execute(&mut connection)
+            .await
+            .map_err(|error| failure(doing, error))?;
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
@@ -69,7 +77,10 @@ impl Store {
                 .fetch_one(&mut connection)
                 .await
                 .map_err(|error| failure(doing, error))?;
-            if !row.try_get::<bool, _>("held").map_err(|error| failure(doing, error))? {
+            if !row
+                .try_get::<bool, _>("held")
+                .map_err(|error| failure(doing, error))?
+            {
                 return Ok(Attempt::Taken(name));
             }
         }

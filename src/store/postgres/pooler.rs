@@ -34,8 +34,13 @@ impl Store {
             _ => connect::open(&target, limit).await?.connection,
         };
         let doing = "detect a connection pooler";
-        let row = bare(DIRECT).fetch_one(&mut connection).await.map_err(|error| failure(doing, error))?;
-        let direct: Option<bool> = row.try_get("direct").map_err(|error| failure(doing, error))?;
+        let row = bare(DIRECT)
+            .fetch_one(&mut connection)
+            .await
+            .map_err(|error| failure(doing, error))?;
+        let direct: Option<bool> = row
+            .try_get("direct")
+            .map_err(|error| failure(doing, error))?;
         // A failure to close the connection is harmless.
         let _ = connection.close().await;
         Ok(direct.unwrap_or(false))
@@ -52,13 +57,18 @@ impl Store {
         }
         // These modes try TLS first, so they use it whenever requiring it succeeds.
         let options = connect::options(target).ssl_mode(PgSslMode::Require);
-        match tokio::time::timeout(self.limits().connect, PgConnection::connect_with(&options)).await {
+        match tokio::time::timeout(self.limits().connect, PgConnection::connect_with(&options))
+            .await
+        {
             Ok(Ok(connection)) => {
                 let _ = connection.close().await;
                 Ok(true)
             }
             Ok(Err(sqlx::Error::Tls(_))) => Ok(false),
-            Ok(Err(error)) => Err(failure("determine whether the connection is encrypted", error)),
+            Ok(Err(error)) => Err(failure(
+                "determine whether the connection is encrypted",
+                error,
+            )),
             Err(_) => Err(Error::new(
                 ExitStatus::Timeout,
                 "could not determine whether the connection is encrypted",
@@ -71,8 +81,10 @@ impl Store {
         if self.is_direct().await? {
             return Ok(());
         }
-        Err(Error::config("the connection goes through a pooler, but migrations need a direct connection")
-            .hint("connect directly to the server with `--database-url` or a separate profile"))
+        Err(Error::config(
+            "the connection goes through a pooler, but migrations need a direct connection",
+        )
+        .hint("connect directly to the server with `--database-url` or a separate profile"))
     }
 }
 
@@ -81,5 +93,7 @@ fn refuses_settings(error: &sqlx::Error) -> bool {
     error
         .as_database_error()
         .and_then(|error| error.try_downcast_ref::<PgDatabaseError>())
-        .is_some_and(|error| error.code() == "08P01" && error.message().contains("startup parameter"))
+        .is_some_and(|error| {
+            error.code() == "08P01" && error.message().contains("startup parameter")
+        })
 }

@@ -93,7 +93,9 @@ impl Progress {
     pub fn backends(&self) -> Vec<Backend> {
         let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
         let open = others.iter().filter(|other| other.phase() == Phase::Open);
-        own.into_iter().chain(open.flat_map(Self::backends)).collect()
+        own.into_iter()
+            .chain(open.flat_map(Self::backends))
+            .collect()
     }
 
     pub(in crate::store) fn opened(&self, backend: Backend) {
@@ -111,6 +113,8 @@ impl Progress {
     }
 
     pub(in crate::store) fn closed(&self) {
-        self.with(|state| (state.phase, state.backend, state.operation) = (Phase::Idle, None, None));
+        self.with(|state| {
+            (state.phase, state.backend, state.operation) = (Phase::Idle, None, None)
+        });
     }
 }

@@ -18,7 +18,12 @@ pub struct Query {
 inventory::collect!(Query);
 
 /// Stands in for a query that the schema can't answer. It is never sent, and returns no rows.
-pub(in crate::store) const NOTHING: Query = Query { name: "NOTHING", parts: &[], needs: &[], tables: &[] };
+pub(in crate::store) const NOTHING: Query = Query {
+    name: "NOTHING",
+    parts: &[],
+    needs: &[],
+    tables: &[],
+};
 
 impl Query {
     /// Every declared query, sorted by name.

@@ -123,7 +123,10 @@ where
     fn from_row(row: &PgRow, id: &str) -> Result<Self, sqlx::Error> {
         match T::from_row(row) {
             Ok(value) => Ok(Self::Read(value)),
-            Err(error) => Ok(Self::Unreadable(Unreadable { id: row.try_get(id)?, why: error.to_string() })),
+            Err(error) => Ok(Self::Unreadable(Unreadable {
+                id: row.try_get(id)?,
+                why: error.to_string(),
+            })),
         }
     }
 }
@@ -139,20 +142,30 @@ pub(in crate::store) fn read<T>(doing: &str, rows: &[PgRow]) -> Result<Vec<T>>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    rows.iter().map(|row| T::from_row(row).map_err(|error| failure(doing, error))).collect()
+    rows.iter()
+        .map(|row| T::from_row(row).map_err(|error| failure(doing, error)))
+        .collect()
 }
 
 /// The ids in the first column of rows.
 pub(in crate::store) fn read_ids<C: FromIterator<Uuid>>(doing: &str, rows: &[PgRow]) -> Result<C> {
-    rows.iter().map(|row| row.try_get(0).map_err(|error| failure(doing, error))).collect()
+    rows.iter()
+        .map(|row| row.try_get(0).map_err(|error| failure(doing, error)))
+        .collect()
 }
 
 /// Rows, those that cannot be read as placeholders. `id` names the column of the id.
-pub(in crate::store) fn read_each<T>(doing: &str, id: &str, rows: &[PgRow]) -> Result<Vec<Decoded<T>>>
+pub(in crate::store) fn read_each<T>(
+    doing: &str,
+    id: &str,
+    rows: &[PgRow],
+) -> Result<Vec<Decoded<T>>>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
-    rows.iter().map(|row| Decoded::from_row(row, id).map_err(|error| failure(doing, error))).collect()
+    rows.iter()
+        .map(|row| Decoded::from_row(row, id).map_err(|error| failure(doing, error)))
+        .collect()
 }
 
 /// As [`read_each`], each row with a key that can always be read.
@@ -200,7 +213,9 @@ impl ReadTx<'_> {
 
     /// Sets the timeout for each later statement.
     pub async fn limit(&mut self, limit: Duration) -> Result<()> {
-        self.batch("set a timeout", [Statement::limit(limit)]).await.map(drop)
+        self.batch("set a timeout", [Statement::limit(limit)])
+            .await
+            .map(drop)
     }
 
     /// Queues the settings again after the transaction has ended, because the next batch runs as its own transaction.
@@ -209,7 +224,11 @@ impl ReadTx<'_> {
     }
 
     /// All rows of a statement. `doing` completes "could not ..".
-    pub(in crate::store) async fn rows<T>(&mut self, doing: &str, statement: Statement) -> Result<Vec<T>>
+    pub(in crate::store) async fn rows<T>(
+        &mut self,
+        doing: &str,
+        statement: Statement,
+    ) -> Result<Vec<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
@@ -236,8 +255,12 @@ impl ReadTx<'_> {
         T: for<'r> FromRow<'r, PgRow>,
     {
         self.flush(doing).await?;
-        let query = statement.into_bound(self.fit, &self.capabilities).into_query();
-        let mut rows = query.map_err(|error| failure(doing, error))?.fetch(&mut *self.connection);
+        let query = statement
+            .into_bound(self.fit, &self.capabilities)
+            .into_query();
+        let mut rows = query
+            .map_err(|error| failure(doing, error))?
+            .fetch(&mut *self.connection);
         while let Some(row) = rows.try_next().await.map_err(|error| {
             (self.broken, self.queue) = (true, Queue::default());
             failure(doing, error)
@@ -279,7 +302,9 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.optional(doing, statement).await?.ok_or_else(|| failure(doing, sqlx::Error::RowNotFound))
+        self.optional(doing, statement)
+            .await?
+            .ok_or_else(|| failure(doing, sqlx::Error::RowNotFound))
     }
 
     /// The first row of a statement, if any.
@@ -292,7 +317,9 @@ impl ReadTx<'_> {
         T: for<'r> FromRow<'r, PgRow>,
     {
         let rows = self.raw_rows(doing, statement).await?;
-        rows.first().map(|row| T::from_row(row).map_err(|error| failure(doing, error))).transpose()
+        rows.first()
+            .map(|row| T::from_row(row).map_err(|error| failure(doing, error)))
+            .transpose()
     }
 
     /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional information.

@@ -145,8 +145,12 @@ impl Store {
 
     /// Keeps the `password_command` from prompting when this store reconnects.
     pub fn forbid_prompts(&mut self) {
-        std::iter::once(&mut self.target).chain(&mut self.server).for_each(ConnectTarget::forbid_prompts);
-        self.server.iter().for_each(|server| self.progress.connected(server.clone()));
+        std::iter::once(&mut self.target)
+            .chain(&mut self.server)
+            .for_each(ConnectTarget::forbid_prompts);
+        self.server
+            .iter()
+            .for_each(|server| self.progress.connected(server.clone()));
     }
 
     /// Allows changes in a schema with unknown objects, even if its trial run would fail.
@@ -182,8 +186,10 @@ impl Store {
         if !self.partial_view {
             return Ok(());
         }
-        Err(Error::new(ExitStatus::Forbidden, "a partial view is read-only")
-            .hint("use a role that sees all rows, without `--partial-view`"))
+        Err(
+            Error::new(ExitStatus::Forbidden, "a partial view is read-only")
+                .hint("use a role that sees all rows, without `--partial-view`"),
+        )
     }
 
     /// Whether the last transaction ran on a standby.
@@ -286,7 +292,11 @@ impl Store {
         access: Access,
     ) -> Result<ReadTx<'_>> {
         let limits = self.limits;
-        let bounds = if access == Access::Read { self.bounds.clone() } else { Bounds::default() };
+        let bounds = if access == Access::Read {
+            self.bounds.clone()
+        } else {
+            Bounds::default()
+        };
         let progress = self.progress.clone();
         let begin = match access {
             Access::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;",
@@ -296,7 +306,15 @@ impl Store {
         let (now, backend, mut capabilities) = self.learn_reconnecting(begin, schema).await?;
         capabilities.partial_view = self.partial_view && access == Access::Read;
         self.on_standby = capabilities.standby;
-        let Self { connection: Some(connection), server_now, unknown, denied, probe, .. } = self else {
+        let Self {
+            connection: Some(connection),
+            server_now,
+            unknown,
+            denied,
+            probe,
+            ..
+        } = self
+        else {
             return Err(Error::bug("the connection is gone"));
         };
         unknown.extend(capabilities.unknown.iter().cloned());
@@ -336,13 +354,22 @@ impl Store {
     ) -> Result<(Instant, Backend, Capabilities)> {
         let (probe, was_idle) = (self.probe, self.connection.is_some());
         let search_path = &self.target.search_path.clone();
-        let wanted = Wanted { schema, search_path };
+        let wanted = Wanted {
+            schema,
+            search_path,
+        };
         match learn(self.connection().await?, begin, probe, wanted).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.with_causes());
                 self.connection = None;
                 let opened = super::connect::open(self.target(), self.limits.connect).await?;
-                learn(self.connection.insert(opened.connection), begin, probe, wanted).await
+                learn(
+                    self.connection.insert(opened.connection),
+                    begin,
+                    probe,
+                    wanted,
+                )
+                .await
             }
             learned => learned,
         }
@@ -351,7 +378,9 @@ impl Store {
     /// Rolls back, and drops the connection if that fails.
     pub(in crate::store) async fn rollback(&mut self) -> Result<()> {
         self.progress.closed();
-        let Some(connection) = &mut self.connection else { return Ok(()) };
+        let Some(connection) = &mut self.connection else {
+            return Ok(());
+        };
         let ended = sqlx::raw_sql("ROLLBACK").execute(connection).await;
         ended.map(drop).map_err(|error| {
             self.connection = None;
@@ -385,16 +414,28 @@ pub(in crate::store) async fn learn(
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
     let ask = format!("{begin}{}", without_comments(&probe.question.text()));
-    let rows = sqlx::raw_sql(AssertSqlSafe(ask)).fetch_all(connection).await;
+    let rows = sqlx::raw_sql(AssertSqlSafe(ask))
+        .fetch_all(connection)
+        .await;
     let rows = rows.map_err(|error| failure(doing, error))?;
     let Some((begun, relations)) = rows.split_first() else {
         return Err(Error::bug("the transaction has no start time"));
     };
     let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
     let capabilities = (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
-    let capabilities = Capabilities { standby: begun.standby, ..capabilities };
+    let capabilities = Capabilities {
+        standby: begun.standby,
+        ..capabilities
+    };
     let now = Instant::from_unix_micros(begun.now);
-    Ok((now, Backend { pid: begun.pid, started: now.to_pg_micros() }, capabilities))
+    Ok((
+        now,
+        Backend {
+            pid: begun.pid,
+            started: now.to_pg_micros(),
+        },
+        capabilities,
+    ))
 }
 
 /// Where unqualified names are found: the service's schema, then public for what era B left there.
@@ -420,7 +461,11 @@ pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) ->
         &setting(limits.statement),
         &setting(limits.lock),
         &capabilities.service,
-        if capabilities.partial_view { "on" } else { "off" },
+        if capabilities.partial_view {
+            "on"
+        } else {
+            "off"
+        },
     ];
     let literals = values.map(constant);
     Queue::starting_with(with_literals(&SETTINGS.text(), &literals))

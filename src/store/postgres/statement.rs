@@ -57,7 +57,12 @@ impl Statement {
     /// Begins a statement with SQL of the user. It is not fitted, because the user's tables may be named like shapes.
     /// It never goes as text, so the server accepts only a single statement.
     pub(in crate::store) fn configured(sql: String) -> Self {
-        Self { query: None, sql: sql.into(), literals: None, ..statement(NOTHING) }
+        Self {
+            query: None,
+            sql: sql.into(),
+            literals: None,
+            ..statement(NOTHING)
+        }
     }
 
     /// Sets the timeout for each later statement of the transaction.
@@ -89,23 +94,33 @@ impl Statement {
 
     /// Completes "could not .." for this statement, in a batch whose other statements do something else.
     pub(in crate::store) fn doing(self, doing: &'static str) -> Self {
-        Self { doing: Some(doing), ..self }
+        Self {
+            doing: Some(doing),
+            ..self
+        }
     }
 
     /// Fills in a placeholder, such as `{table}`.
     pub(in crate::store) fn fill(self, placeholder: &str, sql: &str) -> Self {
-        Self { sql: self.sql.replace(placeholder, sql).into(), ..self }
+        Self {
+            sql: self.sql.replace(placeholder, sql).into(),
+            ..self
+        }
     }
 
     /// Turns `INSERT INTO table (columns) SELECT ..` into its query, which returns the rows instead of storing them.
     pub(in crate::store) fn without_insert(self) -> Self {
-        let clause = self.sql.lines().find(|line| line.split_whitespace().next() == Some("INSERT"));
+        let clause = self
+            .sql
+            .lines()
+            .find(|line| line.split_whitespace().next() == Some("INSERT"));
         let clause = clause.unwrap_or_default().to_owned();
         self.fill(&clause, "")
     }
 
     pub(in crate::store) fn is_declared_for(&self, table: &str) -> bool {
-        self.query.is_some_and(|query| query.tables.contains(&table))
+        self.query
+            .is_some_and(|query| query.tables.contains(&table))
     }
 
     pub(in crate::store) fn ends_in(&self, part: &str) -> bool {
@@ -124,7 +139,11 @@ impl Statement {
 
     /// The SQL for a schema, with its parameters still open.
     pub(in crate::store) fn fitted(&self, fit: Fit, schema: &Capabilities) -> String {
-        if self.query.is_some() { fit(&self.sql, schema, self.cut) } else { self.sql.to_string() }
+        if self.query.is_some() {
+            fit(&self.sql, schema, self.cut)
+        } else {
+            self.sql.to_string()
+        }
     }
 
     /// The cheapest form in which the statement can be sent.
@@ -138,8 +157,15 @@ impl Statement {
 
     pub(super) fn into_bound(self, fit: Fit, schema: &Capabilities) -> Bound {
         let sql = self.fitted(fit, schema);
-        let sql = if self.query.is_some() { without_comments(&sql) } else { sql };
-        Bound { sql, arguments: self.arguments }
+        let sql = if self.query.is_some() {
+            without_comments(&sql)
+        } else {
+            sql
+        };
+        Bound {
+            sql,
+            arguments: self.arguments,
+        }
     }
 }
 
@@ -167,7 +193,9 @@ pub(super) struct Bound {
 
 impl Bound {
     pub fn into_query(self) -> Result<BoundQuery, sqlx::Error> {
-        let arguments = self.arguments.map_err(|error| sqlx::Error::Encode(error.into()))?;
+        let arguments = self
+            .arguments
+            .map_err(|error| sqlx::Error::Encode(error.into()))?;
         Ok(sqlx::query_with(AssertSqlSafe(self.sql), arguments).persistent(false))
     }
 }
@@ -219,7 +247,11 @@ mod tests {
 
     #[test]
     fn one_argument_from_outside_has_the_whole_statement_bound() {
-        let select = statement(Query { parts: &["SELECT $1, $2"], ..NOTHING }).bind(-4_i32);
+        let select = statement(Query {
+            parts: &["SELECT $1, $2"],
+            ..NOTHING
+        })
+        .bind(-4_i32);
         assert_eq!(
             wire(select.clone().bind("o'b\\c")).text(),
             Some(r"SELECT (E'-4'::INT4), (E'o''b\\c'::TEXT)")
@@ -231,24 +263,46 @@ mod tests {
     #[test]
     fn our_sql_is_ascii() {
         fn files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
-            let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-            paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+            let paths = std::fs::read_dir(folder)
+                .unwrap()
+                .map(|entry| entry.unwrap().path());
+            paths
+                .flat_map(|path| {
+                    if path.is_dir() {
+                        files(&path)
+                    } else {
+                        vec![path]
+                    }
+                })
+                .collect()
         }
         for query in Query::all() {
             assert!(without_comments(&query.text()).is_ascii(), "{}", query.name);
         }
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-        for path in files(&root.join("src/store")).iter().filter(|path| path.extension().unwrap() == "sql") {
-            assert!(without_comments(&std::fs::read_to_string(path).unwrap()).is_ascii(), "{path:?}");
+        for path in files(&root.join("src/store"))
+            .iter()
+            .filter(|path| path.extension().unwrap() == "sql")
+        {
+            assert!(
+                without_comments(&std::fs::read_to_string(path).unwrap()).is_ascii(),
+                "{path:?}"
+            );
         }
         // Migrations are sent with their comments.
         for path in files(&root.join("migrations/operator")) {
-            assert!(std::fs::read_to_string(&path).unwrap().is_ascii(), "{path:?}");
+            assert!(
+                std::fs::read_to_string(&path).unwrap().is_ascii(),
+                "{path:?}"
+            );
         }
     }
 
     #[test]
     fn configured_sql_never_goes_as_text() {
-        assert_eq!(wire(Statement::configured("SELECT 1; SELECT 2".to_owned())).text(), None);
+        assert_eq!(
+            wire(Statement::configured("SELECT 1; SELECT 2".to_owned())).text(),
+            None
+        );
     }
 }

@@ -61,7 +61,10 @@ pub struct OpenOperation {
 }
 
 /// Lists planned and running operations, latest first. Returns `None` if the audit log is not readable.
-pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<OpenOperation>>> {
+pub async fn open_operations(
+    tx: &mut ReadTx<'_>,
+    limit: i64,
+) -> Result<Option<Vec<OpenOperation>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);
     }

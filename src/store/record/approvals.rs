@@ -87,22 +87,32 @@ struct ApprovalNeeded {
 
 /// Whether this action needs approval even for a single item. Ask this before an effect that cannot be rolled back,
 /// because our schema checks only once it knows the number of items.
-pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&str>) -> Result<bool> {
+pub async fn needed(
+    tx: &mut ReadTx<'_>,
+    action: Action,
+    environment: Option<&str>,
+) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let ask = statement(NEEDED).bind(action.name()).bind(environment.map(str::to_owned));
+    let ask = statement(NEEDED)
+        .bind(action.name())
+        .bind(environment.map(str::to_owned));
     let answer: ApprovalNeeded = tx.row("read the policy", ask).await?;
     Ok(answer.needed)
 }
 
 /// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
-    let set =
-        statement(SET_RULE).bind(rule.action.clone()).bind(rule.environment.clone()).bind(rule.over_items);
+    let set = statement(SET_RULE)
+        .bind(rule.action.clone())
+        .bind(rule.environment.clone())
+        .bind(rule.over_items);
     tx.execute("set the rule", set).await.map(drop)
 }
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
-    let take = statement(DROP_RULE).bind(action.to_owned()).bind(environment.to_owned());
+    let take = statement(DROP_RULE)
+        .bind(action.to_owned())
+        .bind(environment.to_owned());
     tx.execute("remove the rule", take).await.map(drop)
 }
 
@@ -125,7 +135,9 @@ impl Decision {
 /// Lets the transaction's operation proceed without its required approval, and marks it permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
     let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
-    tx.execute("continue without approval", break_glass).await.map(drop)
+    tx.execute("continue without approval", break_glass)
+        .await
+        .map(drop)
 }
 
 impl Store {
@@ -134,7 +146,9 @@ impl Store {
     pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
-            let name = statement(PROPOSE).bind(request.operation_id).bind(request.named.clone());
+            let name = statement(PROPOSE)
+                .bind(request.operation_id)
+                .bind(request.named.clone());
             tx.execute("record what needs approval", name).await?;
             let plan = bulk::keep(tx).await?;
             operations::append_audit(tx).await?;
@@ -221,14 +235,18 @@ impl Store {
                 .bind(decision.name())
                 .bind(Json(by.record.clone()));
             let decided = tx.execute("record the approval decision", decide).await;
-            decided.map(drop).map_err(|error| match (error.status(), decision) {
-                (ExitStatus::Forbidden, Decision::Approved) => error.hint(approver()),
-                (ExitStatus::Forbidden, Decision::Rejected) => error.hint(approver()).hint(format!(
-                    "the person who planned it can cancel it with {}",
-                    command!("operation cancel {}", request.operation_id)
-                )),
-                _ => error,
-            })
+            decided
+                .map(drop)
+                .map_err(|error| match (error.status(), decision) {
+                    (ExitStatus::Forbidden, Decision::Approved) => error.hint(approver()),
+                    (ExitStatus::Forbidden, Decision::Rejected) => {
+                        error.hint(approver()).hint(format!(
+                            "the person who planned it can cancel it with {}",
+                            command!("operation cancel {}", request.operation_id)
+                        ))
+                    }
+                    _ => error,
+                })
         };
         Ok(self.transact(request, Mode::Apply, decide).await?)
     }

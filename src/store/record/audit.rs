@@ -169,8 +169,10 @@ pub struct Item {
 
 impl FromRow<'_, PgRow> for Item {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let json =
-            |name: &str| row.try_get::<Option<Json<Value>>, _>(name).map(|json| json.map(|json| json.0));
+        let json = |name: &str| {
+            row.try_get::<Option<Json<Value>>, _>(name)
+                .map(|json| json.map(|json| json.0))
+        };
         Ok(Self {
             named: row.try_get("named")?,
             source_table: row.try_get("source_table")?,
@@ -194,7 +196,11 @@ pub async fn items(
     bodies: bool,
     results: &[String],
 ) -> Result<Vec<Item>> {
-    let items = statement(ITEMS).bind(operation).bind(limit).bind(bodies).bind(any(results.to_vec()));
+    let items = statement(ITEMS)
+        .bind(operation)
+        .bind(limit)
+        .bind(bodies)
+        .bind(any(results.to_vec()));
     tx.rows("read the operation's items", items).await
 }
 
@@ -248,7 +254,8 @@ pub struct Head {
 /// The head of the chain, or `None` if somebody deleted it.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
     tx.capabilities().require_approvals()?;
-    tx.optional("read the head of the audit log", statement(HEAD)).await
+    tx.optional("read the head of the audit log", statement(HEAD))
+        .await
 }
 
 /// An audit record that disagrees with the stored data.
@@ -271,8 +278,13 @@ pub async fn difference(
     last: i64,
     right: Option<i64>,
 ) -> Result<Option<Difference>> {
-    let compare = statement(DIFFERENCES).bind(first).bind(last).bind(right).bind(None::<i32>);
-    tx.optional("compare the audit log with the operations", compare).await
+    let compare = statement(DIFFERENCES)
+        .bind(first)
+        .bind(last)
+        .bind(right)
+        .bind(None::<i32>);
+    tx.optional("compare the audit log with the operations", compare)
+        .await
 }
 
 /// The [`head`] of the chain and its last `count` records.
@@ -285,21 +297,35 @@ pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Re
 }
 
 fn ask_end(count: i32) -> [Statement; 2] {
-    let last = statement(RECORDS).bind(None::<i64>).bind(None::<Instant>).bind(count);
+    let last = statement(RECORDS)
+        .bind(None::<i64>)
+        .bind(None::<Instant>)
+        .bind(count);
     [statement(HEAD), last]
 }
 
 /// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
-pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<Option<Difference>>> {
+pub async fn difference_at_end(
+    tx: &mut ReadTx<'_>,
+    count: i32,
+) -> Result<Option<Option<Difference>>> {
     const DOING: &str = "compare the audit log with the operations";
-    let [found] = tx.batch_within(DOING, None, [ask_difference(count)]).await?;
-    found.map(|found| Ok(read(DOING, &found)?.pop())).transpose()
+    let [found] = tx
+        .batch_within(DOING, None, [ask_difference(count)])
+        .await?;
+    found
+        .map(|found| Ok(read(DOING, &found)?.pop()))
+        .transpose()
 }
 
 fn ask_difference(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
     let compare = statement(DIFFERENCES);
-    compare.bind(None::<i64>).bind(None::<i64>).bind(None::<i64>).bind(count)
+    compare
+        .bind(None::<i64>)
+        .bind(None::<i64>)
+        .bind(None::<i64>)
+        .bind(count)
 }
 
 /// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later statements to half a
@@ -309,12 +335,15 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
         return Vec::new();
     }
     let end = ask_end(count).into_iter();
-    end.chain([Statement::limit(IN_TIME), ask_difference(count)]).collect()
+    end.chain([Statement::limit(IN_TIME), ask_difference(count)])
+        .collect()
 }
 
 /// The oldest operation without an audit record.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
     let unrecorded = statement(UNRECORDED);
-    let found: Vec<Uuid> = tx.ids("look for operations without an audit record", unrecorded).await?;
+    let found: Vec<Uuid> = tx
+        .ids("look for operations without an audit record", unrecorded)
+        .await?;
     Ok(found.first().copied())
 }

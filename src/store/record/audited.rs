@@ -80,7 +80,10 @@ impl Store {
                     } else {
                         operations::conclude(tx, &places, &outcomes).await?;
                     }
-                    return Ok(Begun::Done(Settled { operation_id: request.operation_id, outcomes }));
+                    return Ok(Begun::Done(Settled {
+                        operation_id: request.operation_id,
+                        outcomes,
+                    }));
                 }
             };
             let plan = bulk::keep(tx).await?;
@@ -124,7 +127,9 @@ impl Store {
         match self.operate(request, mode, all).await? {
             Begun::Done(settled) => Ok(settled),
             Begun::NeedsApprover(refusal) => Err(refusal),
-            Begun::Planned(..) | Begun::Left(()) => Err(Error::bug("an operation did not complete")),
+            Begun::Planned(..) | Begun::Left(()) => {
+                Err(Error::bug("an operation did not complete"))
+            }
         }
     }
 
@@ -165,14 +170,16 @@ impl Store {
     ) -> Result<T, Attempt> {
         match self.attempt(access, request, mode, work).await {
             Ok((value, None)) => Ok(value),
-            Ok((_, Some((error, Some(xid))))) => {
-                Err(Attempt::Commit(self.explain_lost_commit(request, error, &xid).await))
-            }
+            Ok((_, Some((error, Some(xid))))) => Err(Attempt::Commit(
+                self.explain_lost_commit(request, error, &xid).await,
+            )),
             Ok((_, Some((error, None)))) => Err(Attempt::Work(error)),
             Err(error) => {
                 // The rollback may fail too, if the connection is gone. The first error is the one to report.
                 let _ = self.rollback().await;
-                Err(Attempt::Work(self.with_missing_grants(request.action, error).await))
+                Err(Attempt::Work(
+                    self.with_missing_grants(request.action, error).await,
+                ))
             }
         }
     }
@@ -183,15 +190,18 @@ impl Store {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
-        let missing = self.read(async |tx| privileges::missing_for(tx, action.name()).await).await;
+        let missing = self
+            .read(async |tx| privileges::missing_for(tx, action.name()).await)
+            .await;
         let missing = missing.unwrap_or_default();
         if !missing.is_empty() && self.is_requester().await.unwrap_or_default() {
-            return error
-                .hint("this command can't be sent to a runner, so it needs a role with direct access");
+            return error.hint(
+                "this command can't be sent to a runner, so it needs a role with direct access",
+            );
         }
-        missing
-            .into_iter()
-            .fold(error, |error, grant| error.hint(format!("ask the schema owner to run `{grant}`")))
+        missing.into_iter().fold(error, |error, grant| {
+            error.hint(format!("ask the schema owner to run `{grant}`"))
+        })
     }
 
     /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction id.
@@ -222,7 +232,9 @@ impl Store {
             return Ok((value, None));
         }
         progress.committing();
-        let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.read.connection).await;
+        let committed = sqlx::raw_sql("COMMIT")
+            .execute(&mut *tx.read.connection)
+            .await;
         let xid = tx.xid.take();
         match committed.map_err(commit_failure) {
             Ok(_) => {
@@ -255,13 +267,22 @@ impl Store {
         let outcomes: Vec<Outcome> = request.named.iter().map(failed).collect();
         operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
         operations::append_audit(&mut tx).await?;
-        let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.read.connection).await;
+        let committed = sqlx::raw_sql("COMMIT")
+            .execute(&mut *tx.read.connection)
+            .await;
         self.progress().closed();
-        committed.map(drop).map_err(|error| failure("record the failure", error))
+        committed
+            .map(drop)
+            .map_err(|error| failure("record the failure", error))
     }
 
     /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
-    pub(super) async fn explain_lost_commit(&mut self, request: &Request, error: Error, xid: &str) -> Error {
+    pub(super) async fn explain_lost_commit(
+        &mut self,
+        request: &Request,
+        error: Error,
+        xid: &str,
+    ) -> Error {
         self.forget_connection();
         let operation_id = request.operation_id;
         // In a bulk operation this was only one chunk, so say nothing about the others.
@@ -270,14 +291,19 @@ impl Store {
             None => ("the change", "nothing was changed"),
         };
         for _ in 0..10 {
-            let status = self.read_bare(async |tx| operations::transaction_status(tx, xid).await).await;
+            let status = self
+                .read_bare(async |tx| operations::transaction_status(tx, xid).await)
+                .await;
             match status.as_ref().map(|status| status.as_deref()) {
                 Ok(Some("committed")) => {
                     return Error::new(
                         ExitStatus::Unavailable,
                         format!("the connection was lost, but {what} was committed"),
                     )
-                    .hint(format!("run {} to see what was done", command!("audit show {operation_id}")))
+                    .hint(format!(
+                        "run {} to see what was done",
+                        command!("audit show {operation_id}")
+                    ))
                     .because(error);
                 }
                 Ok(Some("aborted")) => {

@@ -62,7 +62,11 @@ pub struct Parked {
 /// The latest operations first.
 pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
     require_records(tx)?;
-    tx.rows("list the parked messages", statement(PARKED).bind(tx.service()).bind(limit)).await
+    tx.rows(
+        "list the parked messages",
+        statement(PARKED).bind(tx.service()).bind(limit),
+    )
+    .await
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.
@@ -133,7 +137,9 @@ where
     T: for<'r> FromRow<'r, PgRow>,
 {
     let [rows] = tx.batch(doing, [ask]).await?;
-    read(doing, &rows)?.pop().ok_or_else(|| Error::bug("a query that should return one row returned none"))
+    read(doing, &rows)?
+        .pop()
+        .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
 /// A record that somebody silenced a check.
@@ -167,5 +173,8 @@ fn require_records(tx: &ReadTx<'_>) -> Result<()> {
         ExitStatus::Forbidden,
         "this role is not allowed to read the tables in schema 'whizbang_operator'",
     )
-    .hint(format!("request the privileges listed by {}", command!("migrate grants --role NAME"))))
+    .hint(format!(
+        "request the privileges listed by {}",
+        command!("migrate grants --role NAME")
+    )))
 }

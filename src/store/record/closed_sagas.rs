@@ -45,7 +45,11 @@ pub struct Sought<'d> {
 /// If a configured query fails, [`unanswered`] describes the error.
 pub async fn of_letters(
     tx: &mut ReadTx<'_>,
-    Sought { configured: definitions, library, may_be_unknown }: Sought<'_>,
+    Sought {
+        configured: definitions,
+        library,
+        may_be_unknown,
+    }: Sought<'_>,
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let mut of: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
@@ -66,18 +70,23 @@ pub async fn of_letters(
         let keys = match &definition.messages {
             None => continue,
             Some(Messages::Items) => {
-                let streams = letters.iter().filter_map(|(id, stream)| Some((*id, (*stream)?)));
+                let streams = letters
+                    .iter()
+                    .filter_map(|(id, stream)| Some((*id, (*stream)?)));
                 match &owners {
                     Ok(owners) => streams
                         .filter_map(|(id, stream)| Some((id, owners.get(&stream)?.saga_id.clone())))
                         .collect(),
                     // Any of the streams may be an item's, so they are all unknown.
-                    Err(_) => streams.map(|(id, stream)| (id, stream.to_string())).collect(),
+                    Err(_) => streams
+                        .map(|(id, stream)| (id, stream.to_string()))
+                        .collect(),
                 }
             }
-            Some(Messages::Stream) => {
-                letters.iter().filter_map(|(id, stream)| Some((*id, (*stream)?.to_string()))).collect()
-            }
+            Some(Messages::Stream) => letters
+                .iter()
+                .filter_map(|(id, stream)| Some((*id, (*stream)?.to_string())))
+                .collect(),
             Some(Messages::Metadata(path)) => texts(tx, letters, path).await?,
         };
         let mut ids: Vec<String> = keys.iter().map(|(_, saga_id)| saga_id.clone()).collect();
@@ -85,13 +94,19 @@ pub async fn of_letters(
         ids.dedup();
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let standings = match &owners {
-            Err(error) if definition.is_of_library() => Err(Error::new(error.status(), error.with_causes())),
+            Err(error) if definition.is_of_library() => {
+                Err(Error::new(error.status(), error.with_causes()))
+            }
             _ => standings(tx, definition, &ids).await?,
         };
         let standings = match standings {
             Err(error) if !may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
-                return Err(unanswered(error, unknown, &format!("[saga.{}]", definition.name)));
+                return Err(unanswered(
+                    error,
+                    unknown,
+                    &format!("[saga.{}]", definition.name),
+                ));
             }
             standings => standings.map_err(|error| error.with_causes()),
         };
@@ -105,7 +120,11 @@ pub async fn of_letters(
                 Err(why) => Err(why.clone()),
             };
             let saga = definition.name.clone();
-            of.entry(letter).or_default().configured.push(MessageSaga { saga, saga_id, standing });
+            of.entry(letter).or_default().configured.push(MessageSaga {
+                saga,
+                saga_id,
+                standing,
+            });
         }
     }
     Ok(of)
@@ -114,12 +133,21 @@ pub async fn of_letters(
 /// The library's sagas, by stream.
 type Owners = BTreeMap<Uuid, Owner>;
 
-async fn library_owners(tx: &mut ReadTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<Result<Owners>> {
+async fn library_owners(
+    tx: &mut ReadTx<'_>,
+    letters: &[(Uuid, Option<Uuid>)],
+) -> Result<Result<Owners>> {
     let streams = letters.iter().filter_map(|(_, stream)| *stream).collect();
-    let owners =
-        library::with_tables(tx, Some(library::QUICK), async |tx, tables| tables.owners(tx, streams).await)
-            .await?;
-    Ok(owners.map(|owners| owners.into_iter().map(|owner| (owner.stream_id, owner)).collect()))
+    let owners = library::with_tables(tx, Some(library::QUICK), async |tx, tables| {
+        tables.owners(tx, streams).await
+    })
+    .await?;
+    Ok(owners.map(|owners| {
+        owners
+            .into_iter()
+            .map(|owner| (owner.stream_id, owner))
+            .collect()
+    }))
 }
 
 /// Warns about each dead letter whose saga has ended or was abandoned, unless that saga is configured.
@@ -129,10 +157,15 @@ fn library_warnings(
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Vec<(Uuid, String)> {
     let warning = |stream: Uuid| {
-        let Owner { name, saga_id, state, .. } = match owners {
-            Ok(owners) => {
-                owners.get(&stream).filter(|owner| configured.iter().all(|own| own.name != owner.name))?
-            }
+        let Owner {
+            name,
+            saga_id,
+            state,
+            ..
+        } = match owners {
+            Ok(owners) => owners
+                .get(&stream)
+                .filter(|owner| configured.iter().all(|own| own.name != owner.name))?,
             Err(error) => {
                 return Some(format!(
                     "can't tell whether it belongs to a saga that has ended: {}",
@@ -141,10 +174,15 @@ fn library_warnings(
             }
         };
         match state.as_deref()? {
-            ABANDONED => {
-                Some(format!("its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"))
-            }
-            state if Definition::of_library(name.clone()).terminal.iter().any(|ended| ended == state) => {
+            ABANDONED => Some(format!(
+                "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
+            )),
+            state
+                if Definition::of_library(name.clone())
+                    .terminal
+                    .iter()
+                    .any(|ended| ended == state) =>
+            {
                 Some(format!(
                     "its saga ({name} {saga_id}) has already ended as {state}, and no longer expects this message"
                 ))
@@ -152,7 +190,10 @@ fn library_warnings(
             _ => None,
         }
     };
-    letters.iter().filter_map(|(letter, stream)| Some((*letter, warning((*stream)?)?))).collect()
+    letters
+        .iter()
+        .filter_map(|(letter, stream)| Some((*letter, warning((*stream)?)?)))
+        .collect()
 }
 
 #[derive(FromRow)]
@@ -169,14 +210,21 @@ async fn texts(
     let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
     let ask = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
     let texts: Vec<Text> = tx.rows("find the messages' sagas", ask).await?;
-    Ok(texts.into_iter().map(|text| (text.dead_letter_id, text.text)).collect())
+    Ok(texts
+        .into_iter()
+        .map(|text| (text.dead_letter_id, text.text))
+        .collect())
 }
 
 type Standings = BTreeMap<String, Standing>;
 
 /// Tries the id as written, then in PostgreSQL's UUID format.
 fn find(standings: &Standings, saga_id: &str) -> Option<Standing> {
-    let canonical = || parse_uuid(saga_id).ok().and_then(|id| standings.get(&id.to_string()));
+    let canonical = || {
+        parse_uuid(saga_id)
+            .ok()
+            .and_then(|id| standings.get(&id.to_string()))
+    };
     standings.get(saga_id).or_else(canonical).copied()
 }
 

@@ -34,19 +34,29 @@ pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<
     if !tx.capabilities().table(PURGE_MARKERS) {
         return Ok(Vec::new());
     }
-    let find = statement(LEFTOVERS).bind(streams.map(<[Uuid]>::to_vec)).bind(tx.service());
-    tx.rows("find the remaining data of purged streams", find).await
+    let find = statement(LEFTOVERS)
+        .bind(streams.map(<[Uuid]>::to_vec))
+        .bind(tx.service());
+    tx.rows("find the remaining data of purged streams", find)
+        .await
 }
 
 /// Deletes the saved rows of these streams, and returns their number by stream. This locks the audit chain until the
 /// transaction ends.
-pub async fn erase_saved_rows(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
-    let erase = statement(ERASE).bind(tx.operation_id()).bind(streams.to_vec());
-    let erased =
-        tx.rows::<(Uuid, i64)>("delete the saved rows", erase).await.map_err(|error| match error.status() {
-            ExitStatus::Forbidden => {
-                error.hint("the owner of schema whizbang_operator needs SELECT on wh_stream_purge_markers")
-            }
+pub async fn erase_saved_rows(
+    tx: &mut AuditedTx<'_>,
+    streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, i64>> {
+    let erase = statement(ERASE)
+        .bind(tx.operation_id())
+        .bind(streams.to_vec());
+    let erased = tx
+        .rows::<(Uuid, i64)>("delete the saved rows", erase)
+        .await
+        .map_err(|error| match error.status() {
+            ExitStatus::Forbidden => error.hint(
+                "the owner of schema whizbang_operator needs SELECT on wh_stream_purge_markers",
+            ),
             _ => error,
         });
     Ok(erased?.into_iter().collect())

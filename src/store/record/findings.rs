@@ -133,10 +133,17 @@ async fn record(
     checked: &InvariantCheck<'_>,
 ) -> Result<Vec<RecordedFinding>> {
     tx.capabilities().require_findings()?;
-    let InvariantCheck { invariant, violations, .. } = checked;
+    let InvariantCheck {
+        invariant,
+        violations,
+        ..
+    } = checked;
     let doing = "record the findings";
-    let lock = statement(LOCK_INVARIANT).bind(service.to_owned()).bind(invariant.name.clone());
-    tx.raw_rows("wait for a concurrent check of the invariant", lock).await?;
+    let lock = statement(LOCK_INVARIANT)
+        .bind(service.to_owned())
+        .bind(invariant.name.clone());
+    tx.raw_rows("wait for a concurrent check of the invariant", lock)
+        .await?;
     let run = statement(CHECKED)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
@@ -156,10 +163,30 @@ async fn record(
         .bind(invariant.repair.name())
         .bind(checked.at)
         .bind(checked.complete)
-        .bind(violations.iter().map(|_| Uuid::now_v7()).collect::<Vec<_>>())
-        .bind(violations.iter().map(|one| one.key.clone()).collect::<Vec<_>>())
-        .bind(violations.iter().map(|one| one.saga_id.clone()).collect::<Vec<_>>())
-        .bind(violations.iter().map(|one| Json(one.details.clone())).collect::<Vec<Json<Value>>>())
+        .bind(
+            violations
+                .iter()
+                .map(|_| Uuid::now_v7())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| one.key.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| one.saga_id.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| Json(one.details.clone()))
+                .collect::<Vec<Json<Value>>>(),
+        )
         .bind(violations.iter().map(Violation::digest).collect::<Vec<_>>());
     tx.rows(doing, record).await
 }
@@ -263,7 +290,10 @@ pub async fn named(
     keys: &[String],
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
-    let find = statement(NAMED).bind(any(services.to_vec())).bind(ids.to_vec()).bind(keys.to_vec());
+    let find = statement(NAMED)
+        .bind(any(services.to_vec()))
+        .bind(ids.to_vec())
+        .bind(keys.to_vec());
     let rows: Vec<Row> = tx.rows("look up the findings", find).await?;
     Ok(rows.into_iter().map(Finding::from).collect())
 }
@@ -274,7 +304,15 @@ pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingCha
     tx.rows("read the findings' history", find).await
 }
 
-columns!(FindingChange { finding_id, at, change, details, operation_id, actor, reason });
+columns!(FindingChange {
+    finding_id,
+    at,
+    change,
+    details,
+    operation_id,
+    actor,
+    reason
+});
 
 /// A saga's findings and their history. Empty if our schema has no findings table.
 pub async fn of_saga(
@@ -333,7 +371,8 @@ pub fn ask_last_checks(tx: &ReadTx<'_>) -> Statement {
 
 /// Locks findings and returns the ids that exist.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    tx.ids("lock the findings", statement(LOCK).bind(ids.to_vec())).await
+    tx.ids("lock the findings", statement(LOCK).bind(ids.to_vec()))
+        .await
 }
 
 /// Records the findings' before-images, then resolves those that are open and unchanged. Returns the resolved ids.
@@ -342,12 +381,22 @@ pub async fn resolve(
     items: &[(i32, &Finding)],
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
-    let ids: Vec<Uuid> = items.iter().map(|(_, finding)| finding.finding_id).collect();
+    let ids: Vec<Uuid> = items
+        .iter()
+        .map(|(_, finding)| finding.finding_id)
+        .collect();
     let before = statement(RECORD_BEFORE)
         .bind(tx.operation_id())
-        .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, _)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
         .bind(ids.clone());
-    let recorded = tx.execute("save the findings' previous state", before).await?;
+    let recorded = tx
+        .execute("save the findings' previous state", before)
+        .await?;
     if recorded != items.len() as u64 {
         return Err(Error::bug("a locked finding no longer exists"));
     }
@@ -355,12 +404,21 @@ pub async fn resolve(
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
         .bind(ids)
-        .bind(items.iter().map(|(_, finding)| finding.digest.clone()).collect::<Vec<_>>());
+        .bind(
+            items
+                .iter()
+                .map(|(_, finding)| finding.digest.clone())
+                .collect::<Vec<_>>(),
+        );
     tx.ids("resolve the findings", resolve).await
 }
 
 /// Drops the violations whose findings a person has resolved.
 pub fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
-    let settled = |key: &str| recorded.iter().any(|one| one.key == key && one.state == "resolved");
+    let settled = |key: &str| {
+        recorded
+            .iter()
+            .any(|one| one.key == key && one.state == "resolved")
+    };
     found.into_iter().filter(|one| !settled(&one.key)).collect()
 }

@@ -35,22 +35,42 @@ pub async fn of_work_rows(
 ) -> Result<()> {
     let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
     let sql = if halves { INBOX } else { WORK_ROWS };
-    let record =
-        statement(sql).on(table.wh_name()).bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
-    tx.execute("save the rows' previous state", record.bind(table.name())).await.map(drop)
+    let record = statement(sql)
+        .on(table.wh_name())
+        .bind(tx.operation_id())
+        .bind(ordinals.to_vec())
+        .bind(ids.to_vec());
+    tx.execute("save the rows' previous state", record.bind(table.name()))
+        .await
+        .map(drop)
 }
 
 /// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a source table name.
 pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
     let record = statement(DEAD_LETTERS)
         .bind(tx.operation_id())
-        .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, ..)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(items.iter().map(|(.., table)| known_name(table)).collect::<Vec<_>>());
-    tx.execute("save the dead letters' previous state", record).await.map(drop)
+        .bind(
+            items
+                .iter()
+                .map(|(.., table)| known_name(table))
+                .collect::<Vec<_>>(),
+        );
+    tx.execute("save the dead letters' previous state", record)
+        .await
+        .map(drop)
 }
 
 /// Our own copy of a table's name, which saves the round trip of binding it.
 fn known_name(table: &str) -> Option<&'static str> {
-    SourceTable::ALL.into_iter().map(SourceTable::name).find(|name| *name == table)
+    SourceTable::ALL
+        .into_iter()
+        .map(SourceTable::name)
+        .find(|name| *name == table)
 }

@@ -41,7 +41,12 @@ impl Store {
         recorded
     }
 
-    async fn try_to_record(&mut self, service: &str, request: &Request, messages: Option<u64>) -> Result<()> {
+    async fn try_to_record(
+        &mut self,
+        service: &str,
+        request: &Request,
+        messages: Option<u64>,
+    ) -> Result<()> {
         // With a single service, take its name from the scope. If dead letters are shared, `service` may name another
         // schema.
         let named = match self.scope().several() {
@@ -53,12 +58,13 @@ impl Store {
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
         if !capabilities.operations_readable {
-            return Err(Error::schema("this role is not allowed to read schema 'whizbang_operator'").hint(
-                format!(
-                    "request the privileges listed by {}",
-                    command!("migrate grants --role NAME --read-only")
-                ),
-            ));
+            return Err(Error::schema(
+                "this role is not allowed to read schema 'whizbang_operator'",
+            )
+            .hint(format!(
+                "request the privileges listed by {}",
+                command!("migrate grants --role NAME --read-only")
+            )));
         }
         let (service, era) = match capabilities.service.as_str() {
             "" => (service, ""),
@@ -83,8 +89,10 @@ impl Store {
         let record = statement(RECORD)
             .bind(Json(look))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
-        let look: Look =
-            tx.row("record the payload view", record).await.map_err(|error| match error.status() {
+        let look: Look = tx
+            .row("record the payload view", record)
+            .await
+            .map_err(|error| match error.status() {
                 ExitStatus::Schema => older_schema(),
                 _ => error,
             })?;

@@ -15,8 +15,14 @@ queries! {
 
 impl Store {
     /// Returns what a job has posted, after storing `posted` if it is given. Fails if nothing could be stored.
-    pub async fn notification_state(&mut self, job: &str, posted: Option<&Posted>) -> Result<Posted> {
-        let store = statement(STATE).bind(job.to_owned()).bind(posted.cloned().map(Json));
+    pub async fn notification_state(
+        &mut self,
+        job: &str,
+        posted: Option<&Posted>,
+    ) -> Result<Posted> {
+        let store = statement(STATE)
+            .bind(job.to_owned())
+            .bind(posted.cloned().map(Json));
         match self.unaudited("store the notification state", store).await {
             Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state).unwrap_or_default()),
             Err(error) if error.status() == ExitStatus::Schema => Err(older_schema()),

@@ -57,7 +57,11 @@ impl AuditedTx<'_> {
 pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -> Result<()> {
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
-    let era = if service.is_empty() { "" } else { tx.capabilities().era() };
+    let era = if service.is_empty() {
+        ""
+    } else {
+        tx.capabilities().era()
+    };
     let start = statement(START)
         .bind(request.operation_id)
         .bind(request.actor.within)
@@ -74,15 +78,25 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
         .bind(request.actor.environment.clone());
-    tx.execute("start recording the change", start).await.map_err(|error| audit_failure(tx, error))?;
+    tx.execute("start recording the change", start)
+        .await
+        .map_err(|error| audit_failure(tx, error))?;
     tx.parameters_recorded = *tx.parameters() == request.parameters;
     Ok(())
 }
 
 /// Records the outcomes, totals and audit link of an operation that ran entirely in this transaction.
-pub(super) async fn conclude(tx: &mut AuditedTx<'_>, ordinals: &[i32], outcomes: &[Outcome]) -> Result<()> {
+pub(super) async fn conclude(
+    tx: &mut AuditedTx<'_>,
+    ordinals: &[i32],
+    outcomes: &[Outcome],
+) -> Result<()> {
     let tally = Tally::of(outcomes);
-    let state = if tally.done + tally.pending == 0 { "refused" } else { "settled" };
+    let state = if tally.done + tally.pending == 0 {
+        "refused"
+    } else {
+        "settled"
+    };
     settle_items(tx, ordinals, outcomes).await?;
     let totals = totals(tx, tally, state, None);
     if tx.is_dry_run() {
@@ -122,7 +136,10 @@ fn totals(tx: &AuditedTx<'_>, tally: Tally, state: &'static str, error: Option<&
 }
 
 async fn write(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
-    tx.execute(TOTALS, totals).await.map(drop).map_err(|error| audit_failure(tx, error))
+    tx.execute(TOTALS, totals)
+        .await
+        .map(drop)
+        .map_err(|error| audit_failure(tx, error))
 }
 
 #[derive(Clone, Copy, Debug, Default, FromRow)]
@@ -152,50 +169,119 @@ pub(super) async fn settle_items(
     outcomes: &[Outcome],
 ) -> Result<()> {
     let all = ordinals.iter().copied().zip(outcomes);
-    let items: Vec<(i32, &Outcome)> = all.filter(|(ordinal, _)| !tx.is_recorded(*ordinal)).collect();
+    let items: Vec<(i32, &Outcome)> = all
+        .filter(|(ordinal, _)| !tx.is_recorded(*ordinal))
+        .collect();
     if items.is_empty() {
         return Ok(());
     }
     let target = |pick: fn(&Target) -> Option<Uuid>| -> Vec<Option<Uuid>> {
-        items.iter().map(|(_, outcome)| outcome.target.as_ref().and_then(pick)).collect()
+        items
+            .iter()
+            .map(|(_, outcome)| outcome.target.as_ref().and_then(pick))
+            .collect()
     };
-    let table =
-        |(_, outcome): &(i32, &Outcome)| outcome.target.as_ref().map(|target| target.source_table.clone());
+    let table = |(_, outcome): &(i32, &Outcome)| {
+        outcome
+            .target
+            .as_ref()
+            .map(|target| target.source_table.clone())
+    };
     let settle = statement(SETTLE_ITEMS)
         .bind(tx.operation_id())
-        .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
-        .bind(items.iter().map(|(_, outcome)| outcome.named.clone()).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, _)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.named.clone())
+                .collect::<Vec<_>>(),
+        )
         .bind(items.iter().map(table).collect::<Vec<_>>())
         .bind(target(|target| Some(target.message_id)))
         .bind(target(|target| target.dead_letter_id))
         .bind(target(|target| target.stream_id))
-        .bind(items.iter().map(|(_, outcome)| outcome.result.name().to_owned()).collect::<Vec<_>>())
-        .bind(items.iter().map(|(_, outcome)| outcome.code.clone()).collect::<Vec<_>>())
-        .bind(items.iter().map(|(_, outcome)| outcome.message.clone()).collect::<Vec<_>>())
-        .bind(items.iter().map(|&(_, outcome)| Json(&outcome.after)).collect::<Vec<Json<&Value>>>())
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.result.name().to_owned())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.code.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.message.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|&(_, outcome)| Json(&outcome.after))
+                .collect::<Vec<Json<&Value>>>(),
+        )
         .bind(tx.chunk());
-    tx.execute("record the results", settle).await.map(drop).map_err(|error| audit_failure(tx, error))
+    tx.execute("record the results", settle)
+        .await
+        .map(drop)
+        .map_err(|error| audit_failure(tx, error))
 }
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing the dead letters. A
 /// missing one is a bug (70).
 pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
     let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
-        outcome.target.as_ref().map(|target| target.source_table.clone())
+        outcome
+            .target
+            .as_ref()
+            .map(|target| target.source_table.clone())
     };
     let record = statement(RECORD_DONE)
         .bind(tx.operation_id())
-        .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, ..)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(items.iter().map(|(.., outcome)| outcome.named.clone()).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(.., outcome)| outcome.named.clone())
+                .collect::<Vec<_>>(),
+        )
         .bind(items.iter().map(table).collect::<Vec<_>>())
-        .bind(items.iter().map(|(.., outcome)| outcome.message.clone()).collect::<Vec<_>>())
-        .bind(items.iter().map(|&(.., outcome)| Json(&outcome.after)).collect::<Vec<Json<&Value>>>())
+        .bind(
+            items
+                .iter()
+                .map(|(.., outcome)| outcome.message.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|&(.., outcome)| Json(&outcome.after))
+                .collect::<Vec<Json<&Value>>>(),
+        )
         .bind(tx.chunk());
-    let recorded =
-        tx.execute("record the results", record).await.map_err(|error| audit_failure(tx, error))?;
+    let recorded = tx
+        .execute("record the results", record)
+        .await
+        .map_err(|error| audit_failure(tx, error))?;
     if recorded != items.len() as u64 {
-        return Err(Error::bug("a completed item's dead letter no longer exists"));
+        return Err(Error::bug(
+            "a completed item's dead letter no longer exists",
+        ));
     }
     tx.mark_recorded(items.iter().map(|(ordinal, ..)| *ordinal));
     Ok(())
@@ -203,8 +289,16 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
 
 /// Ends an operation that was committed as running, with its audit record.
 pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) -> Result<()> {
-    let failed = outcomes.iter().any(|outcome| outcome.result == ItemResult::Failed);
-    settle(tx, outcomes, if failed { "failed" } else { "settled" }, None).await?;
+    let failed = outcomes
+        .iter()
+        .any(|outcome| outcome.result == ItemResult::Failed);
+    settle(
+        tx,
+        outcomes,
+        if failed { "failed" } else { "settled" },
+        None,
+    )
+    .await?;
     append_audit(tx).await
 }
 
@@ -218,11 +312,19 @@ fn link(tx: &AuditedTx<'_>) -> Statement {
 }
 
 /// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to the audit chain.
-async fn append_after(tx: &mut AuditedTx<'_>, last_write: Statement, link: Statement) -> Result<()> {
+async fn append_after(
+    tx: &mut AuditedTx<'_>,
+    last_write: Statement,
+    link: Statement,
+) -> Result<()> {
     let id = statement(TRANSACTION_ID).doing(LEARN_ID);
-    let written = tx.batch("write the audit record", [last_write, id, link]).await;
+    let written = tx
+        .batch("write the audit record", [last_write, id, link])
+        .await;
     let [_, id, _] = written.map_err(|error| audit_failure(tx, error))?;
-    tx.xid = read::<Transaction>(LEARN_ID, &id)?.pop().map(|transaction| transaction.xid);
+    tx.xid = read::<Transaction>(LEARN_ID, &id)?
+        .pop()
+        .map(|transaction| transaction.xid);
     Ok(())
 }
 
@@ -246,17 +348,20 @@ struct TransactionStatus {
 /// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
-    let fate: TransactionStatus = tx.row("determine the outcome of the change", status).await?;
+    let fate: TransactionStatus = tx
+        .row("determine the outcome of the change", status)
+        .await?;
     Ok(fate.status)
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.
 pub(super) fn audit_failure(tx: &AuditedTx<'_>, error: Error) -> Error {
     match error.status() {
-        ExitStatus::Failed | ExitStatus::Bug => {
-            Error::new(ExitStatus::Audit, format!("the audit record could not be written; {}", tx.lost()))
-                .because(error)
-        }
+        ExitStatus::Failed | ExitStatus::Bug => Error::new(
+            ExitStatus::Audit,
+            format!("the audit record could not be written; {}", tx.lost()),
+        )
+        .because(error),
         _ => error,
     }
 }

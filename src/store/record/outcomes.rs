@@ -90,19 +90,33 @@ struct HandledType {
 }
 
 /// The fates of an operation's done items in order, optionally only those below ordinal `below`.
-pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<ItemFate>> {
+pub async fn of_operation(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    below: Option<i32>,
+) -> Result<Vec<ItemFate>> {
     tx.capabilities().require_dead_letters()?;
     let doing = "read the item outcomes";
-    let find = statement(ITEMS).bind(operation).bind(below).bind(ERROR_TEXT);
+    let find = statement(ITEMS)
+        .bind(operation)
+        .bind(below)
+        .bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
-        let of_table: Vec<Row> =
-            tx.rows(doing, statement(sql).bind(operation).bind(below).bind(ERROR_TEXT)).await?;
+        let of_table: Vec<Row> = tx
+            .rows(
+                doing,
+                statement(sql).bind(operation).bind(below).bind(ERROR_TEXT),
+            )
+            .await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
     }
     // A message that left no trace in its table may have left one elsewhere.
-    let gone = |item: &&Item| rows.get(&item.ordinal).is_none_or(|row| !row.is_there && !row.evident);
+    let gone = |item: &&Item| {
+        rows.get(&item.ordinal)
+            .is_none_or(|row| !row.is_there && !row.evident)
+    };
     let gone: Vec<&Item> = items.iter().filter(gone).collect();
     let handled = receptors(tx, &gone).await?;
     let deletions = deletions(tx, &gone).await?;
@@ -112,7 +126,10 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
         .map(|item| {
             let row = rows.remove(&item.ordinal);
             // If messages stay linked to their dead letters, the status shows whether the service finished with them.
-            let linked_status = item.recovery_status.filter(|_| linked).map(RecoveryStatus::from_i32);
+            let linked_status = item
+                .recovery_status
+                .filter(|_| linked)
+                .map(RecoveryStatus::from_i32);
             item_fate(item, row, linked_status, &handled, &deletions)
         })
         .collect())
@@ -133,7 +150,11 @@ fn item_fate(
         Some("perspective") => Evidence::Cursor,
         _ => Evidence::Event,
     };
-    let by_receptor = || handled.contains(&item.message_id).then_some(Evidence::Receptor);
+    let by_receptor = || {
+        handled
+            .contains(&item.message_id)
+            .then_some(Evidence::Receptor)
+    };
     let asked = match linked_status.filter(|_| item.handed_over) {
         _ if item.never_ran => Some(false),
         Some(RecoveryStatus::PENDING) => Some(true),
@@ -147,7 +168,9 @@ fn item_fate(
         waits: row.as_ref().is_some_and(|row| row.waits),
         // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was claimed since.
         failed: row.as_ref().is_some_and(|row| {
-            let claimed = row.attempts.is_some_and(|attempts| attempts > item.attempts);
+            let claimed = row
+                .attempts
+                .is_some_and(|attempts| attempts > item.attempts);
             row.failed == Some(true) && (item.action == "replay" || claimed)
         }),
         evidence: evident.then_some(trace).or_else(by_receptor),
@@ -173,7 +196,8 @@ fn item_fate(
 async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>> {
     let (Some(since), true) = (
         gone.iter().map(|item| item.started_at).min(),
-        tx.capabilities().column("wh_receptor_processing", "event_id"),
+        tx.capabilities()
+            .column("wh_receptor_processing", "event_id"),
     ) else {
         return Ok(BTreeSet::new());
     };
@@ -192,15 +216,22 @@ struct Deletions {
 
 impl Deletions {
     fn may_have_taken(&self, item: &Item) -> bool {
-        let handled = |of: &String| self.handled.as_ref().is_none_or(|handled| handled.contains(of));
+        let handled = |of: &String| {
+            self.handled
+                .as_ref()
+                .is_none_or(|handled| handled.contains(of))
+        };
         item.is_of_inbox()
-            && (item.started_at < self.before || item.message_type.as_ref().is_none_or(|of| !handled(of)))
+            && (item.started_at < self.before
+                || item.message_type.as_ref().is_none_or(|of| !handled(of)))
     }
 }
 
 async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
     let mut handled = None;
-    if gone.iter().any(|item| item.is_of_inbox()) && tx.capabilities().table("wh_message_associations") {
+    if gone.iter().any(|item| item.is_of_inbox())
+        && tx.capabilities().table("wh_message_associations")
+    {
         let find = statement(HANDLED);
         let found: Vec<HandledType> = tx.rows("check which messages were handled", find).await?;
         // An empty registry says nothing about any type.
@@ -211,5 +242,8 @@ async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
         Err(error) if error.status() == ExitStatus::Config => Duration::ZERO,
         retention => retention?,
     };
-    Ok(Deletions { handled, before: tx.now().saturating_sub(retention) })
+    Ok(Deletions {
+        handled,
+        before: tx.now().saturating_sub(retention),
+    })
 }

@@ -126,7 +126,10 @@ pub async fn of_sagas(
         return Ok(Vec::new());
     }
     let service = tx.capabilities().service.clone();
-    let find = statement(OF_SAGAS).bind(service).bind(saga.to_owned()).bind(ids.map(<[String]>::to_vec));
+    let find = statement(OF_SAGAS)
+        .bind(service)
+        .bind(saga.to_owned())
+        .bind(ids.map(<[String]>::to_vec));
     let rows: Vec<Row> = tx.rows("look up the repairs", find).await?;
     rows.into_iter().map(Row::known).collect()
 }
@@ -143,7 +146,11 @@ pub struct Holding {
 
 /// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows("look up the repair's holds", statement(HELD).bind(operation)).await
+    tx.rows(
+        "look up the repair's holds",
+        statement(HELD).bind(operation),
+    )
+    .await
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -169,7 +176,10 @@ pub struct Refusal {
 
 impl Refusal {
     pub fn new(code: &'static str, why: impl Into<String>) -> Self {
-        Self { code, why: why.into() }
+        Self {
+            code,
+            why: why.into(),
+        }
     }
 }
 
@@ -213,17 +223,28 @@ impl Store {
             if let Some(moved) = moved(tx, begin).await? {
                 return Ok(Err(moved));
             }
-            let go_ahead = statement(GO_AHEAD).bind(key).bind(tx.operation_id()).bind(outside);
+            let go_ahead = statement(GO_AHEAD)
+                .bind(key)
+                .bind(tx.operation_id())
+                .bind(outside);
             if tx.execute("record the repair", go_ahead).await? == 0 {
-                return Ok(Err(Refusal::new("locked", "another session has taken over the repair")));
+                return Ok(Err(Refusal::new(
+                    "locked",
+                    "another session has taken over the repair",
+                )));
             }
-            let Callee::Sql(sql) = &call.what else { return Ok(Ok(())) };
+            let Callee::Sql(sql) = &call.what else {
+                return Ok(Ok(()));
+            };
             let version = begin.saga.version.as_deref().unwrap_or_default();
             let text = key.to_string();
-            configured::effect(tx, sql, &[&begin.key.saga_id, &text, version], call.timeout).await?;
+            configured::effect(tx, sql, &[&begin.key.saga_id, &text, version], call.timeout)
+                .await?;
             Ok(Ok(()))
         };
-        Ok(self.transact_with(Access::Fenced, request, Mode::Apply, make).await?)
+        Ok(self
+            .transact_with(Access::Fenced, request, Mode::Apply, make)
+            .await?)
     }
 
     /// Ends a repair attempt that had no effect, leaving the repair in state `left`.
@@ -235,11 +256,18 @@ impl Store {
         why: &str,
     ) -> Result<()> {
         let let_go = async |tx: &mut AuditedTx<'_>| {
-            let end =
-                statement(LET_GO).bind(key).bind(tx.operation_id()).bind(left.name()).bind(why.to_owned());
-            tx.execute("record that the repair was not applied", end).await
+            let end = statement(LET_GO)
+                .bind(key)
+                .bind(tx.operation_id())
+                .bind(left.name())
+                .bind(why.to_owned());
+            tx.execute("record that the repair was not applied", end)
+                .await
         };
-        Ok(self.transact(request, Mode::Apply, let_go).await.map(drop)?)
+        Ok(self
+            .transact(request, Mode::Apply, let_go)
+            .await
+            .map(drop)?)
     }
 
     /// Records a repair's result and ends its operation with an audit record.
@@ -280,7 +308,11 @@ impl Store {
         }
         let end = async |tx: &mut AuditedTx<'_>| {
             note(tx).await?;
-            let state = if outcome.result == ItemResult::Failed { "failed" } else { "settled" };
+            let state = if outcome.result == ItemResult::Failed {
+                "failed"
+            } else {
+                "settled"
+            };
             operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
             bulk::append_audit(tx, by).await
         };
@@ -294,12 +326,20 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result
     if !request.action.is_repair() {
         return Ok(());
     }
-    let in_effect: Vec<Uuid> = tx.ids("read the repair", statement(IN_EFFECT).bind(id)).await?;
+    let in_effect: Vec<Uuid> = tx
+        .ids("read the repair", statement(IN_EFFECT).bind(id))
+        .await?;
     if in_effect.is_empty() {
         return Ok(());
     }
-    Err(Error::conflict("the repair may already have taken effect, so it can't be cancelled")
-        .hint(format!("if it isn't running, record its result with {}", command!("operation apply {id}"))))
+    Err(
+        Error::conflict("the repair may already have taken effect, so it can't be cancelled").hint(
+            format!(
+                "if it isn't running, record its result with {}",
+                command!("operation apply {id}")
+            ),
+        ),
+    )
 }
 
 /// Records that a repair begins, or says why it does not.
@@ -308,7 +348,13 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
     if let Some(moved) = moved(tx, begin).await? {
         return Ok(Some(moved));
     }
-    let Key { service, saga, saga_id, invariant, repair } = begin.key;
+    let Key {
+        service,
+        saga,
+        saga_id,
+        invariant,
+        repair,
+    } = begin.key;
     let start = statement(START)
         .bind(begin.key.id())
         .bind(service.clone())
@@ -320,7 +366,9 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         .bind(tx.operation_id())
         .bind(begin.before.map(|before| before.state.name()));
     let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
-    Ok(started.is_empty().then(|| Refusal::new("locked", "another session started repairing it first")))
+    Ok(started
+        .is_empty()
+        .then(|| Refusal::new("locked", "another session started repairing it first")))
 }
 
 /// Refuses if the saga's version, state or update time has changed since the repair was decided.
@@ -330,7 +378,10 @@ async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
     let moved = match found.as_slice() {
         [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
-            let why = format!("the saga.{} query returned more than one row for it", begin.definition.name);
+            let why = format!(
+                "the saga.{} query returned more than one row for it",
+                begin.definition.name
+            );
             return Ok(Some(Refusal::new("ambiguous", why)));
         }
         [now] if now.revision() == begin.saga.revision() => return Ok(None),

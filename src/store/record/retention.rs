@@ -83,8 +83,16 @@ pub struct Pruned {
 
 impl std::fmt::Display for Pruned {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { pruned_by, pruned_at, .. } = self;
-        write!(f, "pruned on {} by operation {pruned_by}", pruned_at.rfc3339())
+        let Self {
+            pruned_by,
+            pruned_at,
+            ..
+        } = self;
+        write!(
+            f,
+            "pruned on {} by operation {pruned_by}",
+            pruned_at.rfc3339()
+        )
     }
 }
 
@@ -92,7 +100,9 @@ impl std::fmt::Display for Pruned {
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(PARTS).bind(service).bind(older_than.as_secs_f64());
+    let find = statement(PARTS)
+        .bind(service)
+        .bind(older_than.as_secs_f64());
     tx.rows("find saved rows to prune", find).await
 }
 
@@ -107,10 +117,15 @@ struct NeededImage {
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let find = statement(NEEDED).bind(ids).bind(chunks);
-    let found: Vec<NeededImage> = tx.rows("check which saved rows are still needed", find).await?;
+    let found: Vec<NeededImage> = tx
+        .rows("check which saved rows are still needed", find)
+        .await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
-        needed.entry((item.operation_id, item.chunk)).or_default().push(item.ordinal);
+        needed
+            .entry((item.operation_id, item.chunk))
+            .or_default()
+            .push(item.ordinal);
     }
     Ok(needed)
 }
@@ -123,7 +138,9 @@ pub async fn prune(
     parts: &[PartKey],
 ) -> Result<Vec<PrunedPart>> {
     let needed = needed(tx, parts).await?;
-    let keep = needed.iter().flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
+    let keep = needed
+        .iter()
+        .flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
     let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let prune = statement(PRUNE)
@@ -138,10 +155,16 @@ pub async fn prune(
 
 /// Returns `None` if nothing was pruned, or if our schema predates pruning.
 pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
-    tx.optional("check what was pruned", ask_pruned(tx, operation)).await
+    tx.optional("check what was pruned", ask_pruned(tx, operation))
+        .await
 }
 
 /// The query behind [`pruned`], for prefetching.
 pub fn ask_pruned(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
-    statement(if tx.capabilities().operator_retention { PRUNED } else { NOTHING }).bind(operation)
+    statement(if tx.capabilities().operator_retention {
+        PRUNED
+    } else {
+        NOTHING
+    })
+    .bind(operation)
 }

@@ -57,12 +57,18 @@ pub struct DoneItem {
 impl FromRow<'_, PgRow> for DoneItem {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let work_table: String = row.try_get("work_table")?;
-        let work_table = if work_table == "broker" { "inbox" } else { &work_table };
+        let work_table = if work_table == "broker" {
+            "inbox"
+        } else {
+            &work_table
+        };
         let is_row: bool = row.try_get("is_row")?;
         Ok(Self {
             ordinal: row.try_get("ordinal")?,
             source_table: row.try_get("item_table")?,
-            work_table: WorkTable::ALL.into_iter().find(|table| table.name() == work_table),
+            work_table: WorkTable::ALL
+                .into_iter()
+                .find(|table| table.name() == work_table),
             message_id: row.try_get("message_id")?,
             row_id: row.try_get("row_id")?,
             dead_letter_id: row.try_get("dead_letter_id")?,
@@ -73,7 +79,11 @@ impl FromRow<'_, PgRow> for DoneItem {
             has_left: row.try_get("has_left")?,
             scheduled_after: row.try_get("scheduled_after")?,
             side_effects: row.try_get("side_effects")?,
-            row: if is_row { Some(WorkRow::from_row(row)?) } else { None },
+            row: if is_row {
+                Some(WorkRow::from_row(row)?)
+            } else {
+                None
+            },
         })
     }
 }
@@ -85,7 +95,11 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    tx.rows("read the operation's changes", ask_done(operation, ids, by_message)).await
+    tx.rows(
+        "read the operation's changes",
+        ask_done(operation, ids, by_message),
+    )
+    .await
 }
 
 /// The query behind [`done`], for prefetching.
@@ -103,18 +117,29 @@ pub struct LastChange {
 
 /// The actor's last change to the service that is neither an undo nor undone, and their last operation that is still
 /// waiting or was interrupted. The change may not be undoable.
-pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<(Option<LastChange>, Option<Uuid>)> {
+pub async fn last_change(
+    tx: &mut ReadTx<'_>,
+    actor: &str,
+) -> Result<(Option<LastChange>, Option<Uuid>)> {
     tx.capabilities().require_approvals()?;
-    let find =
-        statement(LAST_CHANGE).bind(actor.to_owned()).bind(tx.service()).bind(tx.capabilities().is_requester);
+    let find = statement(LAST_CHANGE)
+        .bind(actor.to_owned())
+        .bind(tx.service())
+        .bind(tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.row("find the last change", find).await?;
-    Ok((id.zip(is_older).map(|(id, is_older)| LastChange { id, is_older }), unfinished))
+    Ok((
+        id.zip(is_older)
+            .map(|(id, is_older)| LastChange { id, is_older }),
+        unfinished,
+    ))
 }
 
 /// The statement of [`requeued_since`], to prefetch it.
 pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
-    statement(REQUEUED_SINCE).bind(operation).bind(Vec::from_iter(streams.iter().copied()))
+    statement(REQUEUED_SINCE)
+        .bind(operation)
+        .bind(Vec::from_iter(streams.iter().copied()))
 }
 
 /// For each of these streams, the latest operation that has requeued other messages since `operation`.
@@ -127,13 +152,21 @@ pub async fn requeued_since(
         return Ok(BTreeMap::new());
     }
 
-    let found: Vec<(Uuid, Uuid)> =
-        tx.rows("look for later changes to the streams", ask_requeued_since(operation, streams)).await?;
+    let found: Vec<(Uuid, Uuid)> = tx
+        .rows(
+            "look for later changes to the streams",
+            ask_requeued_since(operation, streams),
+        )
+        .await?;
     Ok(found.into_iter().collect())
 }
 
 /// The items whose events the service added to the event store during recovery.
-pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Result<BTreeSet<i32>> {
+pub async fn events_added(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    items: &[i32],
+) -> Result<BTreeSet<i32>> {
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }

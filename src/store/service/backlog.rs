@@ -47,17 +47,22 @@ pub struct Scheduled {
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
     let sql = SCHEDULED;
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
-        .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
+        .filter_map(|tries| {
+            i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok()
+        })
         .collect();
     parts::narrow(tx, Part::Scheduled).await;
-    let scheduled =
-        statement(sql).up_to(parts::cut(tx, Part::Scheduled)).bind(delays).bind(ahead_bounds(tx.now()));
+    let scheduled = statement(sql)
+        .up_to(parts::cut(tx, Part::Scheduled))
+        .bind(delays)
+        .bind(ahead_bounds(tx.now()));
     tx.rows("count the scheduled rows", scheduled).await
 }
 
 impl FromRow<'_, PgRow> for Scheduled {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let (table, waits): (String, String) = (row.try_get("source_table")?, row.try_get("waits")?);
+        let (table, waits): (String, String) =
+            (row.try_get("source_table")?, row.try_get("waits")?);
         let unknown = |column: &str| sqlx::Error::ColumnDecode {
             index: column.to_owned(),
             source: "unknown value".into(),
@@ -72,7 +77,9 @@ impl FromRow<'_, PgRow> for Scheduled {
                 _ => return Err(unknown("waits")),
             },
             tries: row.try_get("tries")?,
-            bucket: row.try_get::<Option<i32>, _>("bucket")?.and_then(|bucket| usize::try_from(bucket).ok()),
+            bucket: row
+                .try_get::<Option<i32>, _>("bucket")?
+                .and_then(|bucket| usize::try_from(bucket).ok()),
             count: row.try_get("count")?,
             next: row.try_get("next")?,
             latest: row.try_get("latest")?,

@@ -44,5 +44,6 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBod
 
 /// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
 pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
-    tx.optional("read the event body", statement(EVENT_BODY).bind(id)).await
+    tx.optional("read the event body", statement(EVENT_BODY).bind(id))
+        .await
 }

@@ -76,8 +76,13 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
         return Ok(None);
     }
     parts::narrow(tx, Part::DeadLetters).await;
-    let list = statement(LIST).up_to(parts::cut(tx, Part::DeadLetters)).bind(limit).bind(ERROR_TEXT);
-    tx.rows("list the service's campaigns", list).await.map(Some)
+    let list = statement(LIST)
+        .up_to(parts::cut(tx, Part::DeadLetters))
+        .bind(limit)
+        .bind(ERROR_TEXT);
+    tx.rows("list the service's campaigns", list)
+        .await
+        .map(Some)
 }
 
 struct LetterCampaign {
@@ -109,7 +114,10 @@ pub async fn of_dead_letters(
     }
     let find = statement(OF_DEAD_LETTERS).bind(ids.to_vec()).bind(counts);
     let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
-    Ok(found.into_iter().map(|found| (found.dead_letter_id, (found.cohort, found.probe))).collect())
+    Ok(found
+        .into_iter()
+        .map(|found| (found.dead_letter_id, (found.cohort, found.probe)))
+        .collect())
 }
 
 /// Finds the held dead letters that the service would release together. Fails with a schema error if the service cannot
@@ -119,7 +127,8 @@ pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>>
         return Err(missing(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());
-    tx.ids("find the dead letters held for this error", find).await
+    tx.ids("find the dead letters held for this error", find)
+        .await
 }
 
 fn missing(service: &str) -> Error {
@@ -127,7 +136,9 @@ fn missing(service: &str) -> Error {
         "service '{service}' cannot release held dead letters as a group; this needs Whizbang from \
          September 2026 or later"
     ))
-    .hint("upgrade the service's Whizbang library, or replay them with `--status held` and a filter")
+    .hint(
+        "upgrade the service's Whizbang library, or replay them with `--status held` and a filter",
+    )
 }
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.

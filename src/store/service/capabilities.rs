@@ -39,7 +39,15 @@ const MAPPED: [(&str, &[&str]); 3] = [
     ),
     (
         "wh_perspective_events",
-        &["event_work_id", "stream_id", "perspective_name", "event_id", "attempts", "status", "created_at"],
+        &[
+            "event_work_id",
+            "stream_id",
+            "perspective_name",
+            "event_id",
+            "attempts",
+            "status",
+            "created_at",
+        ],
     ),
 ];
 
@@ -50,8 +58,13 @@ impl Capabilities {
     }
 
     pub fn column(&self, table: &str, column: &str) -> bool {
-        debug_assert!(columns_asked_for(table), "the probe does not ask for the columns of {table}");
-        self.tables.get(table).is_some_and(|columns| columns.contains(column))
+        debug_assert!(
+            columns_asked_for(table),
+            "the probe does not ask for the columns of {table}"
+        );
+        self.tables
+            .get(table)
+            .is_some_and(|columns| columns.contains(column))
     }
 
     /// Whether a recently added table exists and this role may read it. Optional parts of a report check this, so that
@@ -61,7 +74,11 @@ impl Capabilities {
     }
 
     pub(in crate::store) fn columns(&self, table: &str) -> impl Iterator<Item = &str> {
-        self.tables.get(table).into_iter().flatten().map(String::as_str)
+        self.tables
+            .get(table)
+            .into_iter()
+            .flatten()
+            .map(String::as_str)
     }
 
     /// Whether the service has this function. The probe lists functions among the tables.
@@ -116,7 +133,11 @@ impl Capabilities {
 
     /// The schema that holds the dead letters: the service's, or in era B `public`, which services share.
     pub fn dead_letter_home(&self) -> &str {
-        if self.dead_letters_in_public { "public" } else { &self.service }
+        if self.dead_letters_in_public {
+            "public"
+        } else {
+            &self.service
+        }
     }
 
     /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it changed when campaigns
@@ -140,7 +161,9 @@ impl Capabilities {
             "D"
         } else if self.dead_letters_in_public {
             "B"
-        } else if self.column("wh_perspective_events", "failures") || self.column("wh_outbox", "priority") {
+        } else if self.column("wh_perspective_events", "failures")
+            || self.column("wh_outbox", "priority")
+        {
             "C+"
         } else {
             "C"
@@ -198,7 +221,10 @@ impl Capabilities {
         if self.findings && self.approvals {
             return Ok(());
         }
-        Err(Error::schema("schema 'whizbang_operator' has no findings table yet").hint(run_migrations()))
+        Err(
+            Error::schema("schema 'whizbang_operator' has no findings table yet")
+                .hint(run_migrations()),
+        )
     }
 
     pub fn require_repairs(&self) -> Result<()> {
@@ -211,15 +237,21 @@ impl Capabilities {
 
     pub fn require_erasure(&self) -> Result<()> {
         self.require_operator_schema()?;
-        if self.operator_erasure { Ok(()) } else { Err(older_schema()) }
+        if self.operator_erasure {
+            Ok(())
+        } else {
+            Err(older_schema())
+        }
     }
 
     pub fn require_operator_schema(&self) -> Result<()> {
         if self.operator_schema {
             return Ok(());
         }
-        Err(Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
-            .hint(run_migrations()))
+        Err(
+            Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
+                .hint(run_migrations()),
+        )
     }
 }
 
@@ -246,16 +278,24 @@ impl ReadTx<'_> {
 
 /// The hint that explains how to create or upgrade our schema.
 pub fn run_migrations() -> String {
-    format!("run {}, or give a DBA the output of {}", command!("migrate run"), command!("migrate plan"))
+    format!(
+        "run {}, or give a DBA the output of {}",
+        command!("migrate run"),
+        command!("migrate plan")
+    )
 }
 
 pub(in crate::store) fn older_schema() -> Error {
-    Error::schema("schema 'whizbang_operator' is from an older version of whizbang").hint(run_migrations())
+    Error::schema("schema 'whizbang_operator' is from an older version of whizbang")
+        .hint(run_migrations())
 }
 
 /// Catches names that the probe does not list, because they would always appear to be missing.
 fn assert_probed(table: &str) {
-    debug_assert!(super::choice::PROBE.question.text().contains(table), "the probe does not ask for {table}");
+    debug_assert!(
+        super::choice::PROBE.question.text().contains(table),
+        "the probe does not ask for {table}"
+    );
 }
 
 fn columns_asked_for(table: &str) -> bool {

@@ -16,13 +16,23 @@ impl Query {
 
     /// Like [`sql_for`](Self::sql_for), if only a part of a very large table is read.
     pub fn bounded_sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
-        let cut = Cut { column: "stream_id", operator: "<", edge: Uuid::max() };
-        self.on_all_columns(schema, table).up_to(Some(cut)).fitted(fit, schema)
+        let cut = Cut {
+            column: "stream_id",
+            operator: "<",
+            edge: Uuid::max(),
+        };
+        self.on_all_columns(schema, table)
+            .up_to(Some(cut))
+            .fitted(fit, schema)
     }
 
     fn on_all_columns(self, schema: &Capabilities, table: Option<&str>) -> Statement {
-        let Some(table) = table else { return statement(self) };
+        let Some(table) = table else {
+            return statement(self);
+        };
         let on_table = statement(self).on(table).held(false);
-        on_table.columns("state_", schema.columns("wh_inbox_state")).columns("", schema.columns(table))
+        on_table
+            .columns("state_", schema.columns("wh_inbox_state"))
+            .columns("", schema.columns(table))
     }
 }

@@ -172,7 +172,10 @@ pub const TRIGGERS: [&str; 7] = [
 
 /// Whether this program knows the column. Always true for tables that are not in [`KNOWN`].
 pub(super) fn is_known(table: &str, column: &str) -> bool {
-    KNOWN.iter().find(|(name, _)| *name == table).is_none_or(|(_, columns)| columns.contains(&column))
+    KNOWN
+        .iter()
+        .find(|(name, _)| *name == table)
+        .is_none_or(|(_, columns)| columns.contains(&column))
 }
 
 fn key(table: &str) -> &'static str {
@@ -197,8 +200,13 @@ fn order(table: &str) -> &'static str {
 impl Statement {
     /// Fills in the placeholders for a table, which has to be one that the query declares.
     pub(in crate::store) fn on(self, table: &str) -> Self {
-        debug_assert!(self.is_declared_for(table), "the query is not declared for {table}");
-        self.fill("{table}", table).fill("{key}", key(table)).fill("{order}", order(table))
+        debug_assert!(
+            self.is_declared_for(table),
+            "the query is not declared for {table}"
+        );
+        self.fill("{table}", table)
+            .fill("{key}", key(table))
+            .fill("{order}", order(table))
     }
 
     /// Chooses whether to wait for locked rows or skip them.
@@ -207,10 +215,20 @@ impl Statement {
     }
 
     /// Fills in the column placeholders whose names start with `of`.
-    pub(in crate::store) fn columns<'c>(self, of: &str, columns: impl Iterator<Item = &'c str>) -> Self {
+    pub(in crate::store) fn columns<'c>(
+        self,
+        of: &str,
+        columns: impl Iterator<Item = &'c str>,
+    ) -> Self {
         let columns: Vec<&str> = columns.collect();
-        let list =
-            |write: fn(&str) -> String| columns.iter().copied().map(write).collect::<Vec<_>>().join(", ");
+        let list = |write: fn(&str) -> String| {
+            columns
+                .iter()
+                .copied()
+                .map(write)
+                .collect::<Vec<_>>()
+                .join(", ")
+        };
         self.fill(&format!("{{{of}columns}}"), &list(quoted))
             .fill(&format!("{{{of}values}}"), &list(value))
             .fill(&format!("{{{of}changes}}"), &list(change))
@@ -225,7 +243,9 @@ fn value(column: &str) -> String {
     let name = quoted(column);
     match column {
         "event_data" | "metadata" | "envelope" => format!("coalesce(new.{name}, 'null')"),
-        "scope" => format!("CASE WHEN given.image -> 'json_nulls' ? 'scope' THEN 'null' ELSE new.{name} END"),
+        "scope" => format!(
+            "CASE WHEN given.image -> 'json_nulls' ? 'scope' THEN 'null' ELSE new.{name} END"
+        ),
         _ => format!("new.{name}"),
     }
 }
@@ -236,7 +256,9 @@ fn change(column: &str) -> String {
     let (name, value) = (quoted(column), value(column));
     let has = format!("given.image ? '{}'", column.replace('\'', "''"));
     let differs = match column {
-        "event_data" | "metadata" | "envelope" | "scope" => format!(" AND w.{name} IS DISTINCT FROM {value}"),
+        "event_data" | "metadata" | "envelope" | "scope" => {
+            format!(" AND w.{name} IS DISTINCT FROM {value}")
+        }
         _ => String::new(),
     };
     format!("{name} = CASE WHEN {has}{differs} THEN {value} ELSE w.{name} END")
@@ -253,7 +275,9 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let keys: Vec<Key> = tx.rows("read the saved rows", ask_of_images(operation, ordinals)).await?;
+    let keys: Vec<Key> = tx
+        .rows("read the saved rows", ask_of_images(operation, ordinals))
+        .await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
 }
 

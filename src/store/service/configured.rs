@@ -75,7 +75,8 @@ pub async fn each(
     for argument in query.arguments {
         statement = statement.bind((*argument).to_owned());
     }
-    tx.each(doing, statement, |row: Columns| take(row.columns.0)).await
+    tx.each(doing, statement, |row: Columns| take(row.columns.0))
+        .await
 }
 
 /// Builds the error for a change that depends on a failed query. An invalid query is a configuration error.
@@ -91,18 +92,23 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
     }
     let explained = Error::new(error.status(), message);
     let explained = match error.status() {
-        ExitStatus::Timeout => {
-            explained.hint(format!("raise the `timeout` of {section}, or `--statement-timeout`"))
-        }
-        _ => error.hints().iter().fold(explained, |explained, hint| explained.hint(hint)),
+        ExitStatus::Timeout => explained.hint(format!(
+            "raise the `timeout` of {section}, or `--statement-timeout`"
+        )),
+        _ => error
+            .hints()
+            .iter()
+            .fold(explained, |explained, hint| explained.hint(hint)),
     };
     explained.because(error)
 }
 
 /// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an attempt to write.
 fn is_invalid_query(error: &Error) -> bool {
-    let code =
-        error.source().and_then(|cause| cause.downcast_ref::<Refusal>()).map(|refusal| refusal.code.as_str());
+    let code = error
+        .source()
+        .and_then(|cause| cause.downcast_ref::<Refusal>())
+        .map(|refusal| refusal.code.as_str());
     let wrong = |code: &str| {
         let class = code.get(..2).unwrap_or_default();
         code == "25006" || code != "42501" && ["0A", "21", "22", "42"].contains(&class)
@@ -119,7 +125,9 @@ pub(in crate::store) async fn effect(
     timeout: Duration,
 ) -> Result<u64> {
     tx.limit(timeout).await?;
-    let named = (1..=arguments.len()).rev().find(|number| sql.contains(&format!("${number}")));
+    let named = (1..=arguments.len())
+        .rev()
+        .find(|number| sql.contains(&format!("${number}")));
     let mut statement = Statement::configured(sql.to_owned());
     for argument in &arguments[..named.unwrap_or_default()] {
         statement = statement.bind((*argument).to_owned());
@@ -132,8 +140,13 @@ pub(in crate::store) async fn effect(
 pub(in crate::store) fn within(wrapper: Query, query: &str) -> String {
     let wrapper = wrapper.text();
     let query = query.trim_end().trim_end_matches(';');
-    match wrapper.split_once("FROM (").zip(wrapper.rsplit_once(") AS q")) {
-        Some(((before, _), (_, after))) => format!("{before}FROM (\n{query}\n) AS q{}", after.trim_end()),
+    match wrapper
+        .split_once("FROM (")
+        .zip(wrapper.rsplit_once(") AS q"))
+    {
+        Some(((before, _), (_, after))) => {
+            format!("{before}FROM (\n{query}\n) AS q{}", after.trim_end())
+        }
         None => query.to_owned(),
     }
 }

@@ -57,7 +57,10 @@ pub struct Place {
 
 impl Default for Place {
     fn default() -> Self {
-        Self { after: None, limit: FIRST_PAGE_ROWS }
+        Self {
+            after: None,
+            limit: FIRST_PAGE_ROWS,
+        }
     }
 }
 
@@ -143,7 +146,12 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     tx.limit(Duration::from_secs(2)).await?;
     let count = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx));
-    let counted: Count = tx.row("count the dead letters", count.bind(only.map(<[Uuid]>::to_vec))).await?;
+    let counted: Count = tx
+        .row(
+            "count the dead letters",
+            count.bind(only.map(<[Uuid]>::to_vec)),
+        )
+        .await?;
     Ok(counted.count.unsigned_abs())
 }
 
@@ -235,7 +243,9 @@ pub async fn arrivals(
     // The server does not say which line is invalid, so try them one at a time.
     let mut each = Vec::with_capacity(lines.len());
     for line in lines {
-        let one = try_arrivals(tx, std::slice::from_ref(line)).await?.and_then(|mut one| one.pop());
+        let one = try_arrivals(tx, std::slice::from_ref(line))
+            .await?
+            .and_then(|mut one| one.pop());
         each.push(one.ok_or_else(|| "a value does not fit its column".to_owned()));
     }
     Ok(each)
@@ -251,7 +261,11 @@ pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
 
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
     let look = statement(IMPORT_LOOK).bind(lines.to_vec());
-    unless_invalid(tx, async |tx| tx.rows("compare with the existing dead letters", look).await).await
+    unless_invalid(tx, async |tx| {
+        tx.rows("compare with the existing dead letters", look)
+            .await
+    })
+    .await
 }
 
 /// Returns `None` if the server cannot parse the input of `read`. The transaction stays usable.
@@ -267,7 +281,11 @@ async fn unless_invalid<T>(
             Ok(Some(found))
         }
         Err(error) if error.status() == ExitStatus::Failed => {
-            tx.control(doing, "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines").await?;
+            tx.control(
+                doing,
+                "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines",
+            )
+            .await?;
             Ok(None)
         }
         Err(error) => Err(error),
@@ -281,7 +299,10 @@ mod tests {
     #[test]
     fn csv_distinguishes_null_from_an_empty_string() {
         let mut text = String::new();
-        csv_line([None, Some(""), Some("a"), Some("b,\"c\"\nd"), None], &mut text);
+        csv_line(
+            [None, Some(""), Some("a"), Some("b,\"c\"\nd"), None],
+            &mut text,
+        );
         assert_eq!(text, ",\"\",a,\"b,\"\"c\"\"\nd\",\r\n");
     }
 
@@ -289,7 +310,10 @@ mod tests {
     fn the_page_limit_is_just_above_what_fits_and_at_least_one() {
         let room = PAGE_BYTES / 1_000;
         let asked = next_limit(5_000, 5_000 * 1_000);
-        assert!(asked > room && asked < room + room / 16, "{asked} of {room}");
+        assert!(
+            asked > room && asked < room + room / 16,
+            "{asked} of {room}"
+        );
         assert_eq!(next_limit(1, 1_000_000_000), 1);
         assert_eq!(next_limit(10, 10), MAX_PAGE_ROWS);
     }

@@ -134,10 +134,14 @@ async fn types_that_pass(
     }
     let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
     let (mut types, mut all) = (BTreeSet::new(), true);
-    tx.each("read the errors", texts.bind(ERROR_TEXT), |row: Text| match exception_type(&row.text) {
-        Some(of) => drop(types.insert(format!("%{of}%"))),
-        None => all = false,
-    })
+    tx.each(
+        "read the errors",
+        texts.bind(ERROR_TEXT),
+        |row: Text| match exception_type(&row.text) {
+            Some(of) => drop(types.insert(format!("%{of}%"))),
+            None => all = false,
+        },
+    )
     .await?;
     Ok(all.then(|| types.into_iter().collect()))
 }
@@ -162,7 +166,11 @@ pub async fn groups(
     // A text is returned once for each generation it appeared in.
     let mut numbers: HashMap<i64, i32> = HashMap::new();
     // The filter may exclude an error's first appearance, so search all dead letters that could have the error.
-    let types = if only_passing { None } else { types_that_pass(tx, filter, &admitted).await? };
+    let types = if only_passing {
+        None
+    } else {
+        types_that_pass(tx, filter, &admitted).await?
+    };
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
     let sql = FIRSTS;
@@ -172,23 +180,32 @@ pub async fn groups(
         filters::unfiltered(sql, tx)
     };
     let mut signatures = ShapeCache::default();
-    tx.each("read the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
-        let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
-        *first = row.first_at.min(*first);
-        let found = row.text.as_deref().and_then(|text| signatures.get(text, (), || signature(text)));
-        let number = i32::try_from(known.len()).unwrap_or(i32::MAX);
-        let group = known.entry(found).or_insert_with(|| FirstAppearance {
-            number,
-            first_at: row.first_at,
-            new_in: row.generation.clone(),
-        });
-        if row.first_at < group.first_at {
-            (group.first_at, group.new_in) = (row.first_at, row.generation);
-        }
-        if let (Some(_), Some(hash)) = (found, row.hash) {
-            numbers.insert(hash, group.number);
-        }
-    })
+    tx.each(
+        "read the errors",
+        firsts.bind(ERROR_TEXT).bind(types),
+        |row: TextRow| {
+            let first = generations
+                .entry(row.generation.clone())
+                .or_insert(row.first_at);
+            *first = row.first_at.min(*first);
+            let found = row
+                .text
+                .as_deref()
+                .and_then(|text| signatures.get(text, (), || signature(text)));
+            let number = i32::try_from(known.len()).unwrap_or(i32::MAX);
+            let group = known.entry(found).or_insert_with(|| FirstAppearance {
+                number,
+                first_at: row.first_at,
+                new_in: row.generation.clone(),
+            });
+            if row.first_at < group.first_at {
+                (group.first_at, group.new_in) = (row.first_at, row.generation);
+            }
+            if let (Some(_), Some(hash)) = (found, row.hash) {
+                numbers.insert(hash, group.number);
+            }
+        },
+    )
     .await?;
     let newest = if narrowed {
         let newest = statement(GENERATIONS);
@@ -196,10 +213,15 @@ pub async fn groups(
         newest.map(|row| row.generation)
     } else {
         generations.retain(|generation, _| is_build(generation));
-        generations.into_iter().max_by_key(|(_, first)| *first).map(|(generation, _)| generation)
+        generations
+            .into_iter()
+            .max_by_key(|(_, first)| *first)
+            .map(|(generation, _)| generation)
     };
-    let by_number: HashMap<i32, ErrorSignature> =
-        known.iter().filter_map(|(found, group)| Some((group.number, (*found)?))).collect();
+    let by_number: HashMap<i32, ErrorSignature> = known
+        .iter()
+        .filter_map(|(found, group)| Some((group.number, (*found)?)))
+        .collect();
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
     let sql = GROUPS;
@@ -209,9 +231,14 @@ pub async fn groups(
         .bind(ERROR_TEXT)
         .bind(limit);
     let mut found = Groups::default();
-    for row in tx.rows::<GroupRow>("group the dead letters", groups).await? {
+    for row in tx
+        .rows::<GroupRow>("group the dead letters", groups)
+        .await?
+    {
         (found.group_count, found.total) = (row.groups, row.total);
-        let signature = row.number.and_then(|number| by_number.get(&number).copied());
+        let signature = row
+            .number
+            .and_then(|number| by_number.get(&number).copied());
         let new_in = known
             .get(&signature)
             .filter(|group| !only_passing && is_build(&group.new_in))
@@ -235,10 +262,14 @@ pub async fn groups(
 }
 
 /// Returns the verdicts that pass the filter, most frequent first.
-fn admitted_verdicts(filter: &MessageFilter, counts: Option<BTreeMap<Verdict, i64>>) -> Vec<(Verdict, i64)> {
+fn admitted_verdicts(
+    filter: &MessageFilter,
+    counts: Option<BTreeMap<Verdict, i64>>,
+) -> Vec<(Verdict, i64)> {
     let counts = counts.unwrap_or_default().into_iter();
-    let mut counts: Vec<(Verdict, i64)> =
-        counts.filter(|(verdict, count)| *count > 0 && filter.admits_verdict(Some(*verdict))).collect();
+    let mut counts: Vec<(Verdict, i64)> = counts
+        .filter(|(verdict, count)| *count > 0 && filter.admits_verdict(Some(*verdict)))
+        .collect();
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
     counts
 }

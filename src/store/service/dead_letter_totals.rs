@@ -55,12 +55,19 @@ pub struct DeadLetterTotals {
 
 /// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period. Set `by_hour` to use
 /// [`DeadLetterTotals::by_hour`].
-pub async fn count(tx: &mut ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Result<DeadLetterTotals> {
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    within: Option<Duration>,
+    by_hour: bool,
+) -> Result<DeadLetterTotals> {
     const DOING: &str = "count the dead letters";
     tx.capabilities().require_dead_letters()?;
     let [rows] = tx.batch(DOING, [ask(tx, within, by_hour)]).await?;
     let rules = tx.capabilities().recovery();
-    let buckets = read::<BucketRow>(DOING, &rows)?.into_iter().map(|line| line.judged(rules)).collect();
+    let buckets = read::<BucketRow>(DOING, &rows)?
+        .into_iter()
+        .map(|line| line.judged(rules))
+        .collect();
     Ok(DeadLetterTotals { buckets, rules })
 }
 
@@ -73,13 +80,23 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statemen
         microseconds: i64::try_from(within.as_micros()).unwrap_or(i64::MAX),
         ..PgInterval::default()
     });
-    statement(TOTALS).bind(within).bind(by_hour).up_to(parts::cut(tx, Part::DeadLetters))
+    statement(TOTALS)
+        .bind(within)
+        .bind(by_hour)
+        .up_to(parts::cut(tx, Part::DeadLetters))
 }
 
 impl DeadLetterTotals {
     pub fn by_status(&self) -> Vec<StatusCount> {
         let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
-        for Bucket { status, count, oldest, newest, .. } in self.buckets.iter().copied() {
+        for Bucket {
+            status,
+            count,
+            oldest,
+            newest,
+            ..
+        } in self.buckets.iter().copied()
+        {
             counts
                 .entry(status)
                 .and_modify(|known| {
@@ -87,7 +104,12 @@ impl DeadLetterTotals {
                     known.oldest = known.oldest.min(oldest);
                     known.newest = known.newest.max(newest);
                 })
-                .or_insert(StatusCount { status, count, oldest, newest });
+                .or_insert(StatusCount {
+                    status,
+                    count,
+                    oldest,
+                    newest,
+                });
         }
         counts.into_values().collect()
     }
@@ -97,7 +119,11 @@ impl DeadLetterTotals {
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
         let statuses = unrecovered(self.rules);
-        for bucket in self.buckets.iter().filter(|bucket| statuses.contains(&bucket.status)) {
+        for bucket in self
+            .buckets
+            .iter()
+            .filter(|bucket| statuses.contains(&bucket.status))
+        {
             *counts.entry(bucket.reason).or_default() += bucket.count;
         }
         let mut counts: Vec<_> = counts.into_iter().collect();
@@ -123,8 +149,12 @@ impl DeadLetterTotals {
     /// Counts what `--status held-by-operator` finds, and says when the oldest was dead-lettered.
     pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
         let is_held = |bucket: &Bucket| bucket.next == Next::Held;
-        let oldest =
-            self.buckets.iter().filter(|bucket| is_held(bucket)).map(|bucket| bucket.oldest).min()?;
+        let oldest = self
+            .buckets
+            .iter()
+            .filter(|bucket| is_held(bucket))
+            .map(|bucket| bucket.oldest)
+            .min()?;
         Some((self.sum(is_held), oldest))
     }
 
@@ -132,7 +162,10 @@ impl DeadLetterTotals {
     pub fn by_hour(&self) -> [i64; HOURS] {
         let mut hours = [0; HOURS];
         for bucket in &self.buckets {
-            if let Some(hour) = bucket.hours_ago.and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?)) {
+            if let Some(hour) = bucket
+                .hours_ago
+                .and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?))
+            {
                 *hour += bucket.count;
             }
         }
@@ -145,7 +178,11 @@ impl DeadLetterTotals {
     }
 
     fn sum(&self, which: impl Fn(&Bucket) -> bool) -> i64 {
-        self.buckets.iter().filter(|bucket| which(bucket)).map(|bucket| bucket.count).sum()
+        self.buckets
+            .iter()
+            .filter(|bucket| which(bucket))
+            .map(|bucket| bucket.count)
+            .sum()
     }
 }
 
@@ -160,7 +197,10 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
 
 /// The same condition as in `service/dead_letters/passing.sql`.
 fn is_undecided(next: Next) -> bool {
-    !matches!(next, Next::Held | Next::GivenUp | Next::InQueue | Next::Done)
+    !matches!(
+        next,
+        Next::Held | Next::GivenUp | Next::InQueue | Next::Done
+    )
 }
 
 struct BucketRow {
@@ -195,7 +235,14 @@ impl FromRow<'_, PgRow> for BucketRow {
 
 impl BucketRow {
     fn judged(self, rules: RecoveryRules) -> Bucket {
-        let next = Next::of(self.status, self.disposition, self.recovered, &self.source_table, None, rules);
+        let next = Next::of(
+            self.status,
+            self.disposition,
+            self.recovered,
+            &self.source_table,
+            None,
+            rules,
+        );
         let step = next_step(self.reason, self.recovery_attempts);
         let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
         Bucket {

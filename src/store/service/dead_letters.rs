@@ -70,7 +70,11 @@ pub async fn list(
     let previous = after.map(|(position, _)| position);
     let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
     let list = filters::dead_letters(LIST, filter, &Admitted::ANY, FilterContext::by(tx))
-        .bind(previous.and_then(|position| position.dead_lettered_at).unwrap_or(Instant::NegInfinity))
+        .bind(
+            previous
+                .and_then(|position| position.dead_lettered_at)
+                .unwrap_or(Instant::NegInfinity),
+        )
         .bind(previous.map(|position| position.id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
@@ -84,10 +88,17 @@ pub async fn list(
     }
 
     let position = |listed: ListedAt| DeadLetterPosition {
-        dead_lettered_at: if by_id_alone { None } else { Some(listed.dead_lettered_at) },
+        dead_lettered_at: if by_id_alone {
+            None
+        } else {
+            Some(listed.dead_lettered_at)
+        },
         id: listed.dead_letter_id,
     };
-    Ok(rows.into_iter().map(|(listed, letter)| (position(listed), letter)).collect())
+    Ok(rows
+        .into_iter()
+        .map(|(listed, letter)| (position(listed), letter))
+        .collect())
 }
 
 /// A dead letter with the facts that decide whether it may run again.
@@ -119,13 +130,24 @@ pub struct UnreadableLetter {
 
 impl UnreadableLetter {
     fn of(about: LetterSource, odd: Unreadable) -> Self {
-        let LetterSource { source_id, source_table } = about;
-        Self { dead_letter_id: odd.id, source_id, source_table, why: odd.why }
+        let LetterSource {
+            source_id,
+            source_table,
+        } = about;
+        Self {
+            dead_letter_id: odd.id,
+            source_id,
+            source_table,
+            why: odd.why,
+        }
     }
 
     /// `0198.., which could not be read: ..`
     pub fn sentence(&self) -> String {
-        format!("{}, which could not be read: {}", self.dead_letter_id, self.why)
+        format!(
+            "{}, which could not be read: {}",
+            self.dead_letter_id, self.why
+        )
     }
 }
 
@@ -149,12 +171,23 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
     let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
     add_named(
         &mut named,
-        tx.keyed("find the dead letters", DEAD_LETTER, by_id(ids.to_vec(), Ids::DeadLetters)).await?,
+        tx.keyed(
+            "find the dead letters",
+            DEAD_LETTER,
+            by_id(ids.to_vec(), Ids::DeadLetters),
+        )
+        .await?,
     );
-    let messages: Vec<Uuid> = ids.iter().copied().filter(|id| !named.contains_key(id)).collect();
+    let messages: Vec<Uuid> = ids
+        .iter()
+        .copied()
+        .filter(|id| !named.contains_key(id))
+        .collect();
     if !messages.is_empty() {
         let by_message = by_id(messages, Ids::Messages);
-        let found = tx.keyed("find the messages' dead letters", DEAD_LETTER, by_message).await?;
+        let found = tx
+            .keyed("find the messages' dead letters", DEAD_LETTER, by_message)
+            .await?;
         add_named(&mut named, found);
     }
     Ok(named)
@@ -168,7 +201,10 @@ pub(super) enum Ids {
 }
 
 pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement {
-    statement(BY_ID).bind(ids).bind(ERROR_TEXT).bind(of == Ids::Messages)
+    statement(BY_ID)
+        .bind(ids)
+        .bind(ERROR_TEXT)
+        .bind(of == Ids::Messages)
 }
 
 fn add_named(
@@ -210,18 +246,27 @@ pub async fn of_same_messages(
 }
 
 fn ask_same_messages(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
-    statement(CANDIDATES).bind(ids).bind(tx.capabilities().dead_letter_source_index())
+    statement(CANDIDATES)
+        .bind(ids)
+        .bind(tx.capabilities().dead_letter_source_index())
 }
 
 /// The queries behind [`of_same_messages`] and [`put_back_before`], for prefetching.
 pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
-    let put_back = if tx.capabilities().recovery().follows_message { REQUEUED } else { NOTHING };
+    let put_back = if tx.capabilities().recovery().follows_message {
+        REQUEUED
+    } else {
+        NOTHING
+    };
     vec![ask_same_messages(tx, ids), statement(put_back).bind(ids)]
 }
 
 /// The queries behind [`named`] and [`back_in_work`], for prefetching.
 pub fn ask_state(ids: &[Uuid]) -> [Statement; 2] {
-    [by_id(ids.to_vec(), Ids::DeadLetters), statement(BACK_IN_WORK).bind(ids)]
+    [
+        by_id(ids.to_vec(), Ids::DeadLetters),
+        statement(BACK_IN_WORK).bind(ids),
+    ]
 }
 
 /// The work row of a message that also has a dead letter.
@@ -239,8 +284,19 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<
     }
 
     let find = statement(BACK_IN_WORK).bind(ids.to_vec());
-    let rows: Vec<(Uuid, bool)> = tx.rows("check whether the messages were requeued", find).await?;
-    let row = |(id, was_refused)| (id, if was_refused { RowInWork::Refused } else { RowInWork::Live });
+    let rows: Vec<(Uuid, bool)> = tx
+        .rows("check whether the messages were requeued", find)
+        .await?;
+    let row = |(id, was_refused)| {
+        (
+            id,
+            if was_refused {
+                RowInWork::Refused
+            } else {
+                RowInWork::Live
+            },
+        )
+    };
     Ok(rows.into_iter().map(row).collect())
 }
 
@@ -269,20 +325,32 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BT
 
 impl FromRow<'_, PgRow> for ResolvedLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let schedule = row.try_get::<Option<AnyDepth>, _>("schedule")?.map(|json| json.0);
+        let schedule = row
+            .try_get::<Option<AnyDepth>, _>("schedule")?
+            .map(|json| json.0);
         let at_most_once = schedule.as_ref().and_then(message::at_most_once);
-        Ok(Self { letter: DeadLetter::from_row(row)?, at_most_once, parked: row.try_get("parked")? })
+        Ok(Self {
+            letter: DeadLetter::from_row(row)?,
+            at_most_once,
+            parked: row.try_get("parked")?,
+        })
     }
 }
 
 /// The ids of those dead letters that maintenance marked as recovered without running them.
 pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
-    let recovered = letters.iter().filter(|letter| letter.recovered_at.is_some());
+    let recovered = letters
+        .iter()
+        .filter(|letter| letter.recovered_at.is_some());
     let ids: Vec<Uuid> = recovered.map(|letter| letter.dead_letter_id).collect();
     if ids.is_empty() {
         return Ok(ids);
     }
-    tx.ids("read the dead letters' notes", statement(NEVER_RAN).bind(ids)).await
+    tx.ids(
+        "read the dead letters' notes",
+        statement(NEVER_RAN).bind(ids),
+    )
+    .await
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {

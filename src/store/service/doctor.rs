@@ -110,8 +110,14 @@ pub const REQUIRED: [&str; 5] = [
 
 /// Lists the service's existing functions with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
-    let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
-    let functions = statement(FUNCTIONS).bind(CALLED.map(str::to_owned).to_vec()).bind(service).bind(shared);
+    let (service, shared) = (
+        tx.capabilities().service.clone(),
+        tx.capabilities().dead_letters_in_public,
+    );
+    let functions = statement(FUNCTIONS)
+        .bind(CALLED.map(str::to_owned).to_vec())
+        .bind(service)
+        .bind(shared);
     tx.rows("read the service's functions", functions).await
 }
 
@@ -135,7 +141,10 @@ struct IndexRow {
 
 /// Compares the existing indexes with those that our queries need.
 pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
-    let wanted: Vec<RecommendedIndex> = WANTED.into_iter().filter(|wanted| is_wanted(tx, wanted)).collect();
+    let wanted: Vec<RecommendedIndex> = WANTED
+        .into_iter()
+        .filter(|wanted| is_wanted(tx, wanted))
+        .collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
     let indexes = statement(INDEXES).bind(tables);
@@ -150,14 +159,21 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
         })
     };
     let relation = |wanted: &RecommendedIndex| {
-        found.iter().find(|found| found.table == wanted.table).map(|found| found.relation.clone())
+        found
+            .iter()
+            .find(|found| found.table == wanted.table)
+            .map(|found| found.relation.clone())
     };
     let missing = wanted
         .iter()
         .filter(|wanted| !serves(wanted))
         .filter_map(|wanted| relation(wanted).map(|relation| (*wanted, relation)))
         .collect();
-    let invalid = found.iter().filter(|found| !found.valid).filter_map(|found| found.index.clone()).collect();
+    let invalid = found
+        .iter()
+        .filter(|found| !found.valid)
+        .filter_map(|found| found.index.clone())
+        .collect();
     Ok(Indexes { missing, invalid })
 }
 
@@ -166,7 +182,9 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
 fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
     let has = |column| tx.capabilities().column(wanted.table, column);
     let superseded = wanted.columns == ["attempts"] && has("failures");
-    wanted.columns.iter().all(|column| has(column)) && !superseded && (!wanted.waiting || has("processed_at"))
+    wanted.columns.iter().all(|column| has(column))
+        && !superseded
+        && (!wanted.waiting || has("processed_at"))
 }
 
 /// Dead letters that are in the service's schema and in public.
@@ -183,7 +201,12 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
         return Ok(None);
     }
     let twins = statement(TWIN_DEAD_LETTERS);
-    tx.row("compare the service's dead letters with those in public", twins).await.map(Some)
+    tx.row(
+        "compare the service's dead letters with those in public",
+        twins,
+    )
+    .await
+    .map(Some)
 }
 
 #[derive(Clone, Debug, FromRow)]
@@ -199,7 +222,9 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
         return Ok(None);
     }
     let find = statement(STATELESS_INBOX);
-    tx.row("look for inbox rows without a state row", find).await.map(Some)
+    tx.row("look for inbox rows without a state row", find)
+        .await
+        .map(Some)
 }
 
 /// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions, or if only a
@@ -210,6 +235,8 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     }
     let is_part = parts::narrow(tx, Part::Outbox).await;
     let find = statement(UNPLACED_OUTBOX).up_to(parts::cut(tx, Part::Outbox));
-    let found: OddRows = tx.row("look for outbox rows without a position", find).await?;
+    let found: OddRows = tx
+        .row("look for outbox rows without a position", find)
+        .await?;
     Ok((found.count > 0 || !is_part).then_some(found))
 }

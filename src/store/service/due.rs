@@ -25,7 +25,10 @@ pub struct DuePlace {
     pub dead_letter_id: Uuid,
 }
 
-columns!(DuePlace { due_at, dead_letter_id });
+columns!(DuePlace {
+    due_at,
+    dead_letter_id
+});
 
 /// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest first. The filter's
 /// signatures and verdicts are not applied.
@@ -50,5 +53,6 @@ pub async fn list(
         .bind(limit)
         .bind(ERROR_TEXT)
         .bind(tx.capabilities().recovery().follows_message);
-    tx.keyed("list the dead letters that are due", "dead_letter_id", list).await
+    tx.keyed("list the dead letters that are due", "dead_letter_id", list)
+        .await
 }

@@ -30,7 +30,11 @@ pub(in crate::store) struct FilterContext {
 
 impl FilterContext {
     pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
-        Self { now: tx.now(), recovery: tx.capabilities().recovery(), cut: parts::cut(tx, Part::DeadLetters) }
+        Self {
+            now: tx.now(),
+            recovery: tx.capabilities().recovery(),
+            cut: parts::cut(tx, Part::DeadLetters),
+        }
     }
 }
 
@@ -43,8 +47,16 @@ pub(in crate::store) fn dead_letters(
     seen: FilterContext,
 ) -> Statement {
     messages(sql, &filter.messages, seen.now, seen.cut)
-        .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
-        .bind(any(filter.statuses.iter().map(|status| status.as_i32()).collect()))
+        .bind(any(filter
+            .tables
+            .iter()
+            .map(|table| table.wh_name())
+            .collect()))
+        .bind(any(filter
+            .statuses
+            .iter()
+            .map(|status| status.as_i32())
+            .collect()))
         .bind(any(filter.generations.clone()))
         .bind(admitted.0.clone())
         .bind(seen.recovery.follows_message)
@@ -53,7 +65,12 @@ pub(in crate::store) fn dead_letters(
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
 pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
-    dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
+    dead_letters(
+        sql,
+        &DeadLetterFilter::default(),
+        &Admitted::ANY,
+        FilterContext::by(tx),
+    )
 }
 
 /// Like [`dead_letters`], for work rows. `now` is the server's clock.
@@ -75,7 +92,11 @@ pub(super) fn work_rows_up_to(
     cut: Option<Cut>,
 ) -> Statement {
     messages(sql, &filter.messages, now, cut)
-        .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
+        .bind(any(filter
+            .tables
+            .iter()
+            .map(|table| table.wh_name())
+            .collect()))
         .bind(likes(&filter.handlers))
         .bind(filter.failed_only)
         .bind(admitted.0.clone())
@@ -84,12 +105,20 @@ pub(super) fn work_rows_up_to(
 fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
     statement(sql)
         .up_to(cut)
-        .bind(any(filter.failure_reasons.iter().map(|reason| reason.as_i32()).collect()))
+        .bind(any(filter
+            .failure_reasons
+            .iter()
+            .map(|reason| reason.as_i32())
+            .collect()))
         .bind(likes(&filter.message_types))
         .bind(likes(&filter.destinations))
         .bind(likes(&filter.perspectives))
         .bind(any(filter.stream_ids.clone()))
-        .bind(any(filter.error_contains.iter().map(|text| contains(text)).collect()))
+        .bind(any(filter
+            .error_contains
+            .iter()
+            .map(|text| contains(text))
+            .collect()))
         .bind(any(filter.error_matches.clone()))
         .bind(filter.attempts.least)
         .bind(filter.attempts.most)
@@ -110,12 +139,19 @@ fn likes(globs: &[Glob]) -> Option<Vec<String>> {
 
 /// A pattern for LIKE that finds the text anywhere.
 pub(super) fn contains(text: &str) -> String {
-    format!("%{}%", text.replace('\\', "\\\\").replace('%', "\\%").replace('_', "\\_"))
+    format!(
+        "%{}%",
+        text.replace('\\', "\\\\")
+            .replace('%', "\\%")
+            .replace('_', "\\_")
+    )
 }
 
 /// The conditions of `--where` for `jsonb_to_recordset`.
 pub(in crate::store) fn conditions(clauses: &[WhereClause]) -> Option<Json<Value>> {
-    let clauses: Vec<Value> =
-        clauses.iter().map(|clause| json!({"path": clause.stored_path(), "value": clause.value})).collect();
+    let clauses: Vec<Value> = clauses
+        .iter()
+        .map(|clause| json!({"path": clause.stored_path(), "value": clause.value}))
+        .collect();
     any(clauses).map(|clauses| Json(Value::Array(clauses)))
 }

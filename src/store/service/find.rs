@@ -118,7 +118,12 @@ pub struct Hit {
 }
 
 impl Hit {
-    pub fn by_id(id: Uuid, stream_id: Option<Uuid>, message_type: Option<&str>, at: Instant) -> Self {
+    pub fn by_id(
+        id: Uuid,
+        stream_id: Option<Uuid>,
+        message_type: Option<&str>,
+        at: Instant,
+    ) -> Self {
         let message_type = message_type.map(str::to_owned);
         Self {
             id,
@@ -166,20 +171,39 @@ impl Row {
         let [body, scope, metadata] =
             [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
         let tenant = sought::tenant(scope.as_ref(), body.as_ref());
-        let kind = if place == Place::Events { Document::Payload } else { Document::Envelope };
-        let documents = [(kind, body), (Document::Scope, scope), (Document::Metadata, metadata)];
+        let kind = if place == Place::Events {
+            Document::Payload
+        } else {
+            Document::Envelope
+        };
+        let documents = [
+            (kind, body),
+            (Document::Scope, scope),
+            (Document::Metadata, metadata),
+        ];
         // `Some(None)` is a match in the error.
         let locate = |text: &SearchText| {
-            let inside =
-                documents.iter().filter_map(|(document, value)| text.place(*document, value.as_ref()?));
+            let inside = documents
+                .iter()
+                .filter_map(|(document, value)| text.place(*document, value.as_ref()?));
             let inside = inside.min_by_key(|found| found.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
             // A field that equals the text is a better hit than an error that mentions it.
-            (in_error || inside.is_some()).then(|| inside.filter(|found| found.value.is_some() || !in_error))
+            (in_error || inside.is_some())
+                .then(|| inside.filter(|found| found.value.is_some() || !in_error))
         };
         let (inside, scattered) = match locate(&search.phrase) {
             Some(inside) => (inside, false),
-            None => (search.words.iter().map(locate).collect::<Option<Vec<_>>>()?.into_iter().next()?, true),
+            None => (
+                search
+                    .words
+                    .iter()
+                    .map(locate)
+                    .collect::<Option<Vec<_>>>()?
+                    .into_iter()
+                    .next()?,
+                true,
+            ),
         };
         search.admits_tenant(tenant.as_deref()).then_some(Hit {
             id: self.id?,
@@ -197,10 +221,18 @@ impl Row {
 
 /// Searches one place until `end`. Running out of time is not an error. A place that the schema lacks counts as fully
 /// searched.
-pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Search, end: Clock) -> Result<SearchOutcome> {
+pub async fn search(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    sought: &Search,
+    end: Clock,
+) -> Result<SearchOutcome> {
     let (sql, scheduled) = match place {
         Place::DeadLetters if !tx.capabilities().dead_letters() => {
-            return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
+            return Ok(SearchOutcome {
+                complete: true,
+                ..SearchOutcome::default()
+            });
         }
         Place::DeadLetters => (NEXT_DEAD_LETTERS, None),
         Place::FailedOutbox => (NEXT_OUTBOX, Some(true)),
@@ -212,8 +244,12 @@ pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Search, end: Clo
     };
     let first = sought.words.first().unwrap_or(&sought.phrase);
     let tenant = sought.tenant.as_deref().and_then(SearchText::new);
-    let parts: Vec<String> =
-        sought.words.iter().chain(&tenant).map(|word| contains(&word.plain_part())).collect();
+    let parts: Vec<String> = sought
+        .words
+        .iter()
+        .chain(&tenant)
+        .map(|word| contains(&word.plain_part()))
+        .collect();
     let mut searched = SearchOutcome::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);
     while searched.hits.len() < ENOUGH {
@@ -232,12 +268,17 @@ pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Search, end: Clo
             Some(scheduled) => next.bind(scheduled),
             None => next,
         };
-        let Some(rows) = tx.rows_within::<Row>(Some(left), "search for the text", next).await? else {
+        let Some(rows) = tx
+            .rows_within::<Row>(Some(left), "search for the text", next)
+            .await?
+        else {
             return Ok(searched);
         };
         let (seen, last) = rows.first().map_or((0, None), |row| (row.seen, row.last));
         searched.rows += seen;
-        searched.hits.extend(rows.into_iter().filter_map(|row| row.hit(sought, place)));
+        searched
+            .hits
+            .extend(rows.into_iter().filter_map(|row| row.hit(sought, place)));
         match last.filter(|_| seen == portion) {
             Some(last) => before = last,
             None => {

@@ -21,7 +21,11 @@ const ROWS: i64 = 10_000;
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow because era C has no
 /// index on all rows of an outbox stream.
-pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<Option<Vec<QueuedRow>>> {
+pub async fn line(
+    tx: &mut ReadTx<'_>,
+    table: WorkTable,
+    of: &[Uuid],
+) -> Result<Option<Vec<QueuedRow>>> {
     if of.is_empty() {
         return Ok(Some(Vec::new()));
     }
@@ -33,9 +37,19 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
         WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
         WorkTable::Inbox => statement(INBOX).bind(of.to_vec()).bind(ROWS),
     };
-    let line: Option<Vec<QueuedRow>> =
-        tx.rows_in_time("check for messages waiting behind the rows", find).await?;
+    let line: Option<Vec<QueuedRow>> = tx
+        .rows_in_time("check for messages waiting behind the rows", find)
+        .await?;
     Ok(line.filter(|line| (line.len() as i64) < ROWS))
 }
 
-columns!(QueuedRow { message_id, stream_id, perspective_name, place, waiting, blocks, until, due });
+columns!(QueuedRow {
+    message_id,
+    stream_id,
+    perspective_name,
+    place,
+    waiting,
+    blocks,
+    until,
+    due
+});

@@ -20,12 +20,24 @@ queries! {
 
 pub(super) const ROLE_IS_HELD: &str = "wh_role_is_held";
 /// The functions of the service that the diagnosis calls.
-pub(super) const FUNCTIONS: [&str; 3] = [ROLE_IS_HELD, hindrances::MAY_CLAIM, hindrances::MAP_IS_VALID];
+pub(super) const FUNCTIONS: [&str; 3] = [
+    ROLE_IS_HELD,
+    hindrances::MAY_CLAIM,
+    hindrances::MAP_IS_VALID,
+];
 
 /// How many rows a quick search reads of a table that has no suitable index.
 const QUICK_ROWS: i32 = 20_000;
 
-columns!(Symptoms { count, partial, name, since, stream_id, message_id, attempts });
+columns!(Symptoms {
+    count,
+    partial,
+    name,
+    since,
+    stream_id,
+    message_id,
+    attempts
+});
 
 /// How much to search for schedules, rewinds and projection items. The other topics always concern the whole service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,8 +63,10 @@ pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
             && can_check(&["wh_role_assignments", "wh_instance_evictions"]))
         .then(|| statement(ROLES)),
         Topic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
-        Topic::EventBodies => can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
-            .then(|| within(EVENT_BODIES)),
+        Topic::EventBodies => {
+            can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
+                .then(|| within(EVENT_BODIES))
+        }
         Topic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
         Topic::Maintenance => {
             can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
@@ -62,7 +76,10 @@ pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
 
 /// The queries behind [`checkup`], for prefetching.
 pub fn ask_all(tx: &ReadTx<'_>, extent: Extent) -> Vec<Statement> {
-    Topic::ALL.into_iter().filter_map(|topic| ask(tx, topic, extent)).collect()
+    Topic::ALL
+        .into_iter()
+        .filter_map(|topic| ask(tx, topic, extent))
+        .collect()
 }
 
 /// Returns `None` if the topic is skipped.
@@ -73,24 +90,36 @@ pub async fn symptoms(
     around: &Circumstances,
 ) -> Result<Option<Symptoms>> {
     if topic == Topic::PartitionMap {
-        return Ok(around
-            .partition_map_valid
-            .map(|valid| Symptoms { count: (!valid).into(), ..Symptoms::default() }));
+        return Ok(around.partition_map_valid.map(|valid| Symptoms {
+            count: (!valid).into(),
+            ..Symptoms::default()
+        }));
     }
-    let Some(question) = ask(tx, topic, extent) else { return Ok(None) };
+    let Some(question) = ask(tx, topic, extent) else {
+        return Ok(None);
+    };
     let doing = format!("check {}", topic.name());
     let [rows] = tx.batch(&doing, [question]).await?;
     Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
 }
 
 /// Checks all topics. Prefetch [`ask_all`] first: that saves round trips, and a topic that fails doesn't affect the rest.
-pub async fn checkup(tx: &mut ReadTx<'_>, extent: Extent, around: &Circumstances) -> Result<Checkup> {
+pub async fn checkup(
+    tx: &mut ReadTx<'_>,
+    extent: Extent,
+    around: &Circumstances,
+) -> Result<Checkup> {
     let mut checkup = Checkup::default();
-    checkup.notes.extend(around.all_instances_idle().map(|problem| problem.to_string()));
+    checkup.notes.extend(
+        around
+            .all_instances_idle()
+            .map(|problem| problem.to_string()),
+    );
     for topic in Topic::ALL {
         match symptoms(tx, topic, extent, around).await {
             Ok(symptoms) => {
-                let Some(problem) = symptoms.and_then(|found| topic.diagnose(&found, around)) else {
+                let Some(problem) = symptoms.and_then(|found| topic.diagnose(&found, around))
+                else {
                     continue;
                 };
                 checkup.notes.push(problem.to_string());

@@ -8,7 +8,9 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use super::work_rows::RowKey;
-use crate::domain::diagnosis::{Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts};
+use crate::domain::diagnosis::{
+    Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts,
+};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::query::NOTHING;
@@ -60,13 +62,23 @@ pub(super) const DOING: &str = "check why messages are waiting";
 pub(super) const MAY_CLAIM: &str = "wh_instance_may_claim";
 pub(super) const MAP_IS_VALID: &str = "wh_partition_map_is_valid";
 
-columns!(IdleInstance { instance_id, phase, stage });
+columns!(IdleInstance {
+    instance_id,
+    phase,
+    stage
+});
 columns!(HeldBack { count, first });
-columns!(Partitions { instance_id, count, first, overdue });
+columns!(Partitions {
+    instance_id,
+    count,
+    first,
+    overdue
+});
 
 fn stamps(tx: &ReadTx<'_>) -> bool {
     let has = tx.capabilities();
-    has.column("wh_outbox", "sequence_hold_until") && has.column("wh_event_store", "commit_sequence")
+    has.column("wh_outbox", "sequence_hold_until")
+        && has.column("wh_event_store", "commit_sequence")
 }
 
 fn maps(tx: &ReadTx<'_>) -> bool {
@@ -80,7 +92,9 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
         return Ok(maps(tx));
     }
     let [unstamped] = tx.batch(DOING, [unstamped(tx)]).await?;
-    Ok(read::<HeldBack>(DOING, &unstamped)?.iter().any(|held| held.first.is_some()))
+    Ok(read::<HeldBack>(DOING, &unstamped)?
+        .iter()
+        .any(|held| held.first.is_some()))
 }
 
 /// Asks for the outbox messages of the service that wait until their events are stamped: a [`HeldBack`].
@@ -99,8 +113,16 @@ pub(super) fn claims(tx: &ReadTx<'_>) -> [Statement; 2] {
         && tx.can_check("wh_published_partition_assignment")
         && tx.can_check("wh_settings");
     [
-        statement(if tx.can_call(MAY_CLAIM) { IDLE } else { NOTHING }),
-        statement(if has_map { STREAMS_MAP_IS_VALID } else { NOTHING }),
+        statement(if tx.can_call(MAY_CLAIM) {
+            IDLE
+        } else {
+            NOTHING
+        }),
+        statement(if has_map {
+            STREAMS_MAP_IS_VALID
+        } else {
+            NOTHING
+        }),
     ]
 }
 
@@ -140,14 +162,31 @@ struct OwnerRow {
 }
 
 /// Adds the results of [`held`] and [`owners`] to the rows.
-pub(super) fn add(rows: &mut [(RowKey, Decoded<RowFacts>)], held: &[PgRow], owners: &[PgRow]) -> Result<()> {
-    let held: BTreeMap<Uuid, Instant> =
-        read::<HoldRow>(DOING, held)?.into_iter().map(|held| (held.id, held.until)).collect();
+pub(super) fn add(
+    rows: &mut [(RowKey, Decoded<RowFacts>)],
+    held: &[PgRow],
+    owners: &[PgRow],
+) -> Result<()> {
+    let held: BTreeMap<Uuid, Instant> = read::<HoldRow>(DOING, held)?
+        .into_iter()
+        .map(|held| (held.id, held.until))
+        .collect();
     let owner = |owned: OwnerRow| {
-        let OwnerRow { id, instance_id, handover_deadline } = owned;
-        (id, PartitionOwner { instance_id, handover_deadline })
+        let OwnerRow {
+            id,
+            instance_id,
+            handover_deadline,
+        } = owned;
+        (
+            id,
+            PartitionOwner {
+                instance_id,
+                handover_deadline,
+            },
+        )
     };
-    let owners: BTreeMap<Uuid, PartitionOwner> = read(DOING, owners)?.into_iter().map(owner).collect();
+    let owners: BTreeMap<Uuid, PartitionOwner> =
+        read(DOING, owners)?.into_iter().map(owner).collect();
     for (key, row) in rows {
         if let Decoded::Read(facts) = row {
             facts.held_until = held.get(&key.message_id).copied();

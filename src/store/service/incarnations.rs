@@ -65,7 +65,10 @@ pub async fn of_messages(
     whole_errors: bool,
 ) -> Result<Vec<Decoded<Incarnation>>> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(INCARNATIONS).bind(ids.to_vec()).bind(ERROR_TEXT).bind(whole_errors);
+    let find = statement(INCARNATIONS)
+        .bind(ids.to_vec())
+        .bind(ERROR_TEXT)
+        .bind(whole_errors);
     tx.decoded(FIND, "dead_letter_id", find).await
 }
 
@@ -76,7 +79,10 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     if !tx.capabilities().dead_letters() {
         return statement(NOTHING);
     }
-    statement(INCARNATIONS).bind(ids).bind(ERROR_TEXT).bind(false)
+    statement(INCARNATIONS)
+        .bind(ids)
+        .bind(ERROR_TEXT)
+        .bind(false)
 }
 
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
@@ -135,8 +141,11 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
     let own = tx.capabilities().dead_letter_home().to_owned();
     let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
     let mut elsewhere = OtherSchemaCopies::default();
-    let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else { return Ok(elsewhere) };
-    let enter = |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
+    let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else {
+        return Ok(elsewhere);
+    };
+    let enter =
+        |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
     for home in homes.into_iter().filter(|home| home.schema != own) {
         if !home.readable {
             elsewhere.unreadable.push(home.schema);
@@ -147,8 +156,15 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
         let found: Vec<CopyRow> = tx.rows(doing, find).await?;
         tx.raw_rows(doing, enter(None)).await?;
         for found in found {
-            let copy = Copy { schema: home.schema.clone(), recovered: found.recovered };
-            elsewhere.copies.entry(found.dead_letter_id).or_default().push(copy);
+            let copy = Copy {
+                schema: home.schema.clone(),
+                recovered: found.recovered,
+            };
+            elsewhere
+                .copies
+                .entry(found.dead_letter_id)
+                .or_default()
+                .push(copy);
         }
     }
     Ok(elsewhere)

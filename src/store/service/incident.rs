@@ -3,7 +3,9 @@
 use sqlx::FromRow;
 
 use super::filters::{self, FilterContext};
-use super::fragments::{PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE};
+use super::fragments::{
+    PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
+};
 use super::judged::Admitted;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
@@ -64,7 +66,10 @@ pub struct BodySum {
 
 pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
-    let count = statement(DEATHS).bind(window.since).bind(window.until).bind(edges(window));
+    let count = statement(DEATHS)
+        .bind(window.since)
+        .bind(window.until)
+        .bind(edges(window));
     let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
     Ok(DeadLetterSeries {
         recovered: series(window, &rows, |row| row.recovered),
@@ -80,7 +85,9 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
         WorkTable::Perspective => BACKLOG_PERSPECTIVE,
     };
 
-    let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(query).bind(edges(window))).await?;
+    let rows: Vec<PeriodRow> = tx
+        .rows("count the backlog", statement(query).bind(edges(window)))
+        .await?;
     Ok(series(window, &rows, |row| row.count))
 }
 
@@ -88,17 +95,23 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
 pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
     tx.capabilities().require_dead_letters()?;
     let sql = AFFECTED;
-    let count = filters::unfiltered(sql, tx).bind(window.since).bind(window.until).bind(limit);
+    let count = filters::unfiltered(sql, tx)
+        .bind(window.since)
+        .bind(window.until)
+        .bind(limit);
     tx.rows("count the dead letters by customer", count).await
 }
 
 /// The dead letters that operators hold, counted by the note of that decision. The latest decision comes first.
 pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
-    let filter =
-        DeadLetterFilter { statuses: vec![RecoveryStatus::HELD_BY_OPERATOR], ..DeadLetterFilter::default() };
+    let filter = DeadLetterFilter {
+        statuses: vec![RecoveryStatus::HELD_BY_OPERATOR],
+        ..DeadLetterFilter::default()
+    };
     let count = filters::dead_letters(HELD, &filter, &Admitted::ANY, FilterContext::by(tx));
-    tx.rows("count the held dead letters", count.bind(limit)).await
+    tx.rows("count the held dead letters", count.bind(limit))
+        .await
 }
 
 /// Sums amounts by currency. The paths begin at the envelope.
@@ -110,7 +123,8 @@ pub async fn money(
 ) -> Result<Vec<BodySum>> {
     tx.capabilities().require_dead_letters()?;
     let sum = statement(MONEY).bind(window.since).bind(window.until);
-    tx.rows("sum the amounts", sum.bind(amount).bind(currency)).await
+    tx.rows("sum the amounts", sum.bind(amount).bind(currency))
+        .await
 }
 
 fn edges(window: &Window) -> Vec<String> {
@@ -118,5 +132,8 @@ fn edges(window: &Window) -> Vec<String> {
 }
 
 fn series(window: &Window, rows: &[PeriodRow], count: fn(&PeriodRow) -> i64) -> Series {
-    window.series(rows.iter().map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))))
+    window.series(
+        rows.iter()
+            .map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))),
+    )
 }

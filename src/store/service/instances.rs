@@ -49,7 +49,10 @@ pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
 }
 
 pub(super) fn live_among(instances: Vec<InstanceFacts>) -> impl Iterator<Item = Uuid> {
-    instances.into_iter().filter(|instance| instance.live).map(|instance| instance.instance_id)
+    instances
+        .into_iter()
+        .filter(|instance| instance.live)
+        .map(|instance| instance.instance_id)
 }
 
 #[derive(FromRow)]
@@ -61,5 +64,8 @@ struct Busy {
 /// cannot inspect them.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
     let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
-    Ok(tx.row::<Busy>("check whether other instances are working", ask).await?.others_work)
+    Ok(tx
+        .row::<Busy>("check whether other instances are working", ask)
+        .await?
+        .others_work)
 }

@@ -92,12 +92,21 @@ pub struct Answer {
 ///
 /// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction, so give each
 /// invariant its own.
-pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) -> Result<Option<Answer>> {
+pub async fn ask(
+    tx: &mut ReadTx<'_>,
+    invariant: &Invariant,
+    limit: Duration,
+) -> Result<Option<Answer>> {
     let at = tx.now();
     let limit = invariant.timeout.unwrap_or(limit);
     let (found, read) = match &invariant.query {
         invariant::Query::Configured(sql) => {
-            let query = ConfiguredQuery { sql, arguments: &[], limit: MAX_ROWS, timeout: Some(limit) };
+            let query = ConfiguredQuery {
+                sql,
+                arguments: &[],
+                limit: MAX_ROWS,
+                timeout: Some(limit),
+            };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
             (violations(rows), count)
@@ -114,16 +123,25 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
     let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
     let partial_view = tx.capabilities().partial_view;
     if partial_view && violations.is_empty() {
-        return Err(Error::new(ExitStatus::Forbidden, "no violation is visible, but rows may be hidden"));
+        return Err(Error::new(
+            ExitStatus::Forbidden,
+            "no violation is visible, but rows may be hidden",
+        ));
     }
-    Ok(Some(Answer { violations, complete: !partial_view && (read as i64) < MAX_ROWS, at }))
+    Ok(Some(Answer {
+        violations,
+        complete: !partial_view && (read as i64) < MAX_ROWS,
+        at,
+    }))
 }
 
 /// Whether the schema has what the invariant checks.
 pub fn applies(built_in: BuiltIn, capabilities: &Capabilities) -> bool {
     match built_in {
         BuiltIn::InboxWithoutState => capabilities.split_inbox(),
-        BuiltIn::RecoveredButNowhere | BuiltIn::TwoUnrecoveredIncarnations => capabilities.dead_letters(),
+        BuiltIn::RecoveredButNowhere | BuiltIn::TwoUnrecoveredIncarnations => {
+            capabilities.dead_letters()
+        }
         BuiltIn::DeadLetterInTwoPlaces => {
             capabilities.dead_letters()
                 && !capabilities.dead_letters_in_public
@@ -147,7 +165,11 @@ struct ViolationRow {
 
 impl From<ViolationRow> for Violation {
     fn from(found: ViolationRow) -> Self {
-        Self { key: found.key, saga_id: None, details: found.details.0 }
+        Self {
+            key: found.key,
+            saga_id: None,
+            details: found.details.0,
+        }
     }
 }
 
@@ -167,10 +189,14 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
         BuiltIn::DeadLetterInTwoPlaces => found(tx, one(IN_TWO_PLACES)).await,
         BuiltIn::LeaseOfGoneInstance => {
-            let held = streams::circumstances(tx).await?.instances_needing_no_operator();
+            let held = streams::circumstances(tx)
+                .await?
+                .instances_needing_no_operator();
             found(tx, one(LEASES).bind(held)).await
         }
-        BuiltIn::PerspectiveEventWithoutEvent => found(tx, one(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await,
+        BuiltIn::PerspectiveEventWithoutEvent => {
+            found(tx, one(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
+        }
         BuiltIn::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
             found(tx, one(PARKED).bind(service)).await
@@ -180,7 +206,9 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
         BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
         BuiltIn::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
-            let before = tx.now().saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
+            let before = tx
+                .now()
+                .saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
             found(tx, one(DELETION).bind(before).bind(retention.as_secs_f64())).await
         }
     }
@@ -188,7 +216,10 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
 
 async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
     let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
-    Ok(ViolationScan { read: rows.len(), violations: rows.into_iter().map(Violation::from).collect() })
+    Ok(ViolationScan {
+        read: rows.len(),
+        violations: rows.into_iter().map(Violation::from).collect(),
+    })
 }
 
 #[derive(FromRow)]
@@ -204,8 +235,13 @@ async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let find = statement(BLOCKED_FOR_EVER).bind(MAX_ROWS).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
-    let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());
-    Ok(ViolationScan { violations: once.map(|row| row.found.into()).collect(), read })
+    let once = parked
+        .into_iter()
+        .filter(|row| message::at_most_once(&row.metadata.0).is_some());
+    Ok(ViolationScan {
+        violations: once.map(|row| row.found.into()).collect(),
+        read,
+    })
 }
 
 #[derive(FromRow)]
@@ -251,7 +287,9 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
         let find = statement(RECEPTORS).bind(ids).bind(since);
         ran = tx.ids(DOING, find).await?;
     }
-    let gone = gone.into_iter().filter(|row| !ran.contains(&row.message_id));
+    let gone = gone
+        .into_iter()
+        .filter(|row| !ran.contains(&row.message_id));
     lost.violations.extend(gone.map(|row| row.found.into()));
     Ok(lost)
 }

@@ -67,7 +67,11 @@ fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
         Place::DeadLetters => DEAD_LETTERS,
     };
     let quoted = Value::from(text).to_string();
-    statement(sql).bind(first).bind(last).bind(quoted[1..quoted.len() - 1].to_owned()).bind(ENOUGH as i64)
+    statement(sql)
+        .bind(first)
+        .bind(last)
+        .bind(quoted[1..quoted.len() - 1].to_owned())
+        .bind(ENOUGH as i64)
 }
 
 /// The correlations of a message. A projection item has those of its event.
@@ -79,7 +83,10 @@ pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<V
     for (place, id) in [(Place::Messages, id)].into_iter().chain(dead) {
         let find = headers(place, [id, id], "");
         let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
-        found.extend(rows.iter().flat_map(|(_, headers)| Correlation::all_in(&headers.0)));
+        found.extend(
+            rows.iter()
+                .flat_map(|(_, headers)| Correlation::all_in(&headers.0)),
+        );
     }
     Ok(found)
 }
@@ -103,13 +110,20 @@ pub async fn related(
             break;
         }
         let millis = reach as i64 * 1_000;
-        let find = headers(place, [around - millis, around + millis + 1].map(first_id_at), &correlation.id);
-        let Some(rows) = tx.rows_within::<Headers>(Some(left), "search for the correlation", find).await?
+        let find = headers(
+            place,
+            [around - millis, around + millis + 1].map(first_id_at),
+            &correlation.id,
+        );
+        let Some(rows) = tx
+            .rows_within::<Headers>(Some(left), "search for the correlation", find)
+            .await?
         else {
             break;
         };
-        let sharing =
-            rows.iter().filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
+        let sharing = rows
+            .iter()
+            .filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
         related.ids.extend(sharing.map(|(id, _)| *id));
         if rows.len() == ENOUGH {
             break;
@@ -129,15 +143,27 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
         receipts = Some(tx.rows(doing, of_messages(RECEIPTS)).await?);
     }
     let mut ids = messages.to_vec();
-    ids.extend(events.iter().flat_map(|event| event.projections.iter().copied()));
+    ids.extend(
+        events
+            .iter()
+            .flat_map(|event| event.projections.iter().copied()),
+    );
     let mut dead = Vec::new();
     if tx.capabilities().dead_letters() {
-        ids.extend(tx.ids::<Vec<Uuid>>(doing, of_messages(DEAD_PROJECTIONS)).await?);
+        ids.extend(
+            tx.ids::<Vec<Uuid>>(doing, of_messages(DEAD_PROJECTIONS))
+                .await?,
+        );
         dead = incarnations::of_messages(tx, &ids, false).await?;
     }
     let (dead, odd_dead) = Decoded::split(dead);
-    let (work, odd_work) =
-        Decoded::split(work_rows::by_id(tx, &ids).await?.into_iter().map(|(_, row)| row).collect());
+    let (work, odd_work) = Decoded::split(
+        work_rows::by_id(tx, &ids)
+            .await?
+            .into_iter()
+            .map(|(_, row)| row)
+            .collect(),
+    );
     Ok(Evidence {
         service: tx.capabilities().service.clone(),
         dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
@@ -146,8 +172,17 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
         receipts,
         work,
         dead,
-        unread: odd_work.iter().chain(&odd_dead).map(ToString::to_string).collect(),
+        unread: odd_work
+            .iter()
+            .chain(&odd_dead)
+            .map(ToString::to_string)
+            .collect(),
     })
 }
 
-columns!(Event { event_id, event_type, created_at, projections });
+columns!(Event {
+    event_id,
+    event_type,
+    created_at,
+    projections
+});

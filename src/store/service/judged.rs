@@ -193,16 +193,36 @@ struct JudgedCases {
 
 impl JudgedCases {
     fn take(&mut self, row: CaseRow, prospects: Prospects, asked: &CaseRequest<'_>) {
-        let Prospects { signature, verdict, if_once, if_repeated } = prospects;
+        let Prospects {
+            signature,
+            verdict,
+            if_once,
+            if_repeated,
+        } = prospects;
         let filter = asked.filter;
         if !filter.admits_signature(signature) {
             return;
         }
         if let Some(verdict) = verdict {
-            *self.verdicts.entry(signature).or_default().entry(verdict).or_default() += row.count;
+            *self
+                .verdicts
+                .entry(signature)
+                .or_default()
+                .entry(verdict)
+                .or_default() += row.count;
         }
         let exception = |(more, turned)| {
-            (turned != verdict).then(|| (row.key.clone(), Exception { signature, more, verdict, turned }))
+            (turned != verdict).then(|| {
+                (
+                    row.key.clone(),
+                    Exception {
+                        signature,
+                        more,
+                        verdict,
+                        turned,
+                    },
+                )
+            })
         };
         self.once.extend(exception((0, if_once)));
         self.repeated.extend(if_repeated.and_then(exception));
@@ -217,7 +237,8 @@ impl JudgedCases {
 
     /// Gives one row the exception's verdict instead of that of its case.
     fn apply_exception(&mut self, exception: Exception, row: String, filter: &MessageFilter) {
-        self.keys.extend(exception.changes_match(filter).then_some(row));
+        self.keys
+            .extend(exception.changes_match(filter).then_some(row));
         let of_signature = self.verdicts.entry(exception.signature).or_default();
         for (verdict, one) in [(exception.verdict, -1), (exception.turned, 1)] {
             if let Some(verdict) = verdict {
@@ -250,20 +271,37 @@ pub(in crate::store) async fn dead_letters(
     let all = cases(DEAD_LETTERS, Admitted::ANY);
     let which = |keys| cases(WHICH_DEAD_LETTERS, keys);
     let once = cases(ONCE_DEAD_LETTERS, Admitted::ANY);
-    let found = judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, which, once).await?;
+    let found = judged(
+        tx,
+        CaseRequest {
+            filter: &filter.messages,
+            counts,
+        },
+        true,
+        all,
+        which,
+        once,
+    )
+    .await?;
     let admitted = found.admitted(&filter.messages);
     Ok((admitted, found.verdicts))
 }
 
 /// Judges the work rows that pass the rest of the filter.
-pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
+pub(in crate::store) async fn work_rows(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+) -> Result<Admitted> {
     let now = tx.now();
     let cut = parts::cut(tx, Part::Outbox);
     let cases = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
     let all = cases(WORK_ROWS, Admitted::ANY);
     let once = cases(ONCE_WORK_ROWS, Admitted::ANY);
     let which = |keys| cases(WHICH_WORK_ROWS, keys);
-    let asked = CaseRequest { filter: &filter.messages, counts: false };
+    let asked = CaseRequest {
+        filter: &filter.messages,
+        counts: false,
+    };
     let found = judged(tx, asked, false, all, which, once).await?;
     Ok(found.admitted(&filter.messages))
 }
@@ -284,37 +322,69 @@ async fn judged(
     let (judge, mut cache) = (&asked.filter.judge, ShapeCache::default());
     tx.each("read the errors", all, |row: CaseRow| {
         let error = row.error.as_deref().unwrap_or_default();
-        let context =
-            (row.failure_reason, row.attempts, row.message_type.clone(), judge.text_conditions(error));
+        let context = (
+            row.failure_reason,
+            row.attempts,
+            row.message_type.clone(),
+            judge.text_conditions(error),
+        );
         let prospects = cache.get(error, context, || match asked.judges() {
             true => judge.prospects(&row.case(dead, now)),
-            false => Prospects { signature: signature(error), ..Prospects::default() },
+            false => Prospects {
+                signature: signature(error),
+                ..Prospects::default()
+            },
         });
         found.take(row, prospects, &asked);
     })
     .await?;
     if !found.repeated.is_empty() {
         let keys = Admitted(Some(found.repeated.keys().cloned().collect()));
-        let rows: Vec<CaseMember> = tx.rows("find the rows with repeated errors", which(keys)).await?;
+        let rows: Vec<CaseMember> = tx
+            .rows("find the rows with repeated errors", which(keys))
+            .await?;
         for rows in rows.chunks(BATCH_SIZE) {
             let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
             let deaths = deaths(tx, &messages).await?;
-            for CaseMember { key, id, source_table, message_id } in rows {
-                let Some(&exception) = found.repeated.get(key) else { continue };
-                let before =
-                    deaths.before(source_table, *message_id, dead.then_some(*id), exception.signature);
+            for CaseMember {
+                key,
+                id,
+                source_table,
+                message_id,
+            } in rows
+            {
+                let Some(&exception) = found.repeated.get(key) else {
+                    continue;
+                };
+                let before = deaths.before(
+                    source_table,
+                    *message_id,
+                    dead.then_some(*id),
+                    exception.signature,
+                );
                 if before >= exception.more {
-                    found.apply_exception(exception, exception_key(key, source_table, *id), asked.filter);
+                    found.apply_exception(
+                        exception,
+                        exception_key(key, source_table, *id),
+                        asked.filter,
+                    );
                 }
             }
         }
     }
-    found.once.retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
+    found
+        .once
+        .retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
     if !found.once.is_empty() {
         // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are compared here.
-        let rows: Vec<Scheduled> = tx.rows("check for messages that must run only once", once).await?;
-        for Scheduled { key, source_table, occurrence } in
-            rows.iter().filter(|row| row.occurrence.runs_once())
+        let rows: Vec<Scheduled> = tx
+            .rows("check for messages that must run only once", once)
+            .await?;
+        for Scheduled {
+            key,
+            source_table,
+            occurrence,
+        } in rows.iter().filter(|row| row.occurrence.runs_once())
         {
             if let Some(&exception) = found.once.get(key) {
                 found.apply_exception(
@@ -387,11 +457,17 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
     let doing = "check for earlier dead letters";
     let there = statement(DEATHS).bind(messages);
     let gone = match tx.capabilities().operations_readable {
-        true => statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT),
+        true => statement(FORMER_DEATHS)
+            .bind(messages)
+            .bind(tx.service())
+            .bind(ERROR_TEXT),
         false => statement(NOTHING),
     };
     let [there, gone] = tx.batch(doing, [there, gone]).await?;
-    read(doing, &there)?.into_iter().chain(read(doing, &gone)?).for_each(&mut known);
+    read(doing, &there)?
+        .into_iter()
+        .chain(read(doing, &gone)?)
+        .for_each(&mut known);
     Ok(deaths)
 }
 
@@ -410,7 +486,10 @@ impl<'r> Subject<'r> {
     pub fn of_letter(letter: &'r DeadLetter, tx: &ReadTx<'_>) -> Self {
         Self {
             case: Case {
-                message_type: letter.perspective_name.as_deref().or(Some(&letter.message_type)),
+                message_type: letter
+                    .perspective_name
+                    .as_deref()
+                    .or(Some(&letter.message_type)),
                 reason: Some(letter.failure_reason),
                 attempts: Some(letter.attempts),
                 dead: true,
@@ -425,7 +504,10 @@ impl<'r> Subject<'r> {
     pub fn of_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
         Self {
             case: Case {
-                message_type: row.message_type.as_deref().or(row.perspective_name.as_deref()),
+                message_type: row
+                    .message_type
+                    .as_deref()
+                    .or(row.perspective_name.as_deref()),
                 reason: row.failure_reason,
                 attempts: Some(row.tries()),
                 once: row.at_most_once.is_some() && row.parked(),
@@ -439,17 +521,39 @@ impl<'r> Subject<'r> {
 }
 
 /// Marks at-most-once dead letters, checking only those whose judgement it would change.
-pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut [Subject<'_>]) -> Result<()> {
-    let matters = |case: &Case<'_>| judge.judge(case) != judge.judge(&Case { once: true, ..case.clone() });
-    let asked: Vec<Uuid> =
-        subjects.iter().filter(|one| matters(&one.case)).filter_map(|one| one.dead_letter_id).collect();
+pub async fn note_guarantees(
+    tx: &mut ReadTx<'_>,
+    judge: &Judge,
+    subjects: &mut [Subject<'_>],
+) -> Result<()> {
+    let matters = |case: &Case<'_>| {
+        judge.judge(case)
+            != judge.judge(&Case {
+                once: true,
+                ..case.clone()
+            })
+    };
+    let asked: Vec<Uuid> = subjects
+        .iter()
+        .filter(|one| matters(&one.case))
+        .filter_map(|one| one.dead_letter_id)
+        .collect();
     if asked.is_empty() {
         return Ok(());
     }
     let look = statement(SCHEDULES).bind(asked);
-    let found: Vec<Occurrence> = tx.rows("check for messages that must run only once", look).await?;
-    let once: BTreeSet<Uuid> = found.iter().filter(|one| one.runs_once()).map(|one| one.id).collect();
-    for subject in subjects.iter_mut().filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id))) {
+    let found: Vec<Occurrence> = tx
+        .rows("check for messages that must run only once", look)
+        .await?;
+    let once: BTreeSet<Uuid> = found
+        .iter()
+        .filter(|one| one.runs_once())
+        .map(|one| one.id)
+        .collect();
+    for subject in subjects
+        .iter_mut()
+        .filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id)))
+    {
         subject.case.once = true;
     }
     Ok(())
@@ -463,11 +567,19 @@ pub async fn judge(
 ) -> Result<Vec<Option<Judgement>>> {
     note_guarantees(tx, judge, subjects).await?;
     let history_matters = |subject: &&mut Subject<'_>| judge.turns_at(&subject.case).is_some();
-    let messages: Vec<Uuid> =
-        subjects.iter_mut().filter(history_matters).map(|subject| subject.message_id).collect();
+    let messages: Vec<Uuid> = subjects
+        .iter_mut()
+        .filter(history_matters)
+        .map(|subject| subject.message_id)
+        .collect();
     let deaths = deaths(tx, &messages).await?;
     let judged = |subject: &mut Subject<'_>| {
-        let Subject { case, table, message_id, dead_letter_id } = subject;
+        let Subject {
+            case,
+            table,
+            message_id,
+            dead_letter_id,
+        } = subject;
         case.before = deaths.before(table, *message_id, *dead_letter_id, case.signature);
         judge.judge(case)
     };

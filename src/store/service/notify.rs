@@ -68,7 +68,11 @@ impl Notified {
 
 /// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a stream has no live
 /// owner, or the service assigns partitions instead of streams.
-pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Notified> {
+pub async fn work(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Option<Uuid>],
+) -> Result<Notified> {
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();
     let doing = "notify the stream owners";
@@ -103,7 +107,9 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<u
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
-        let _ = committed.batch("send the queued notifications", [statement(QUEUED)]).await;
+        let _ = committed
+            .batch("send the queued notifications", [statement(QUEUED)])
+            .await;
     }
 }
 

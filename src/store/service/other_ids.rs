@@ -73,7 +73,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         return Ok(BTreeMap::new());
     }
     let there = tx.capabilities();
-    let among = |there: bool, sql| if there { statement(sql).bind(ids) } else { statement(NOTHING) };
+    let among = |there: bool, sql| {
+        if there {
+            statement(sql).bind(ids)
+        } else {
+            statement(NOTHING)
+        }
+    };
     let doing = "identify the ids";
     let questions = [
         among(true, MESSAGES),
@@ -85,18 +91,30 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         instances::ask(tx),
         among(there.operations_readable, RECORDED).bind(tx.service()),
     ];
-    let [messages, events, streams, dead_letter_streams, operations, schedules, instances, recorded] =
-        tx.batch(doing, questions).await?;
+    let [
+        messages,
+        events,
+        streams,
+        dead_letter_streams,
+        operations,
+        schedules,
+        instances,
+        recorded,
+    ] = tx.batch(doing, questions).await?;
     // If an id has several meanings, the first wins.
     let mut found = BTreeMap::new();
     for row in read::<IdRow>(doing, &messages)? {
-        let other = found.entry(row.id).or_insert(OtherId::Message { tables: Vec::new() });
+        let other = found
+            .entry(row.id)
+            .or_insert(OtherId::Message { tables: Vec::new() });
         if let OtherId::Message { tables } = other {
             tables.extend(row.name.as_deref().and_then(WorkTable::from_wh_name));
         }
     }
     for row in read::<IdRow>(doing, &events)? {
-        let other = found.entry(row.id).or_insert(OtherId::Event { items: Vec::new() });
+        let other = found
+            .entry(row.id)
+            .or_insert(OtherId::Event { items: Vec::new() });
         if let OtherId::Event { items } = other {
             items.extend(row.name.zip(row.related));
         }
@@ -110,12 +128,24 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         found.entry(row.id).or_insert(OtherId::Operation);
     }
     for row in read::<IdRow>(doing, &schedules)? {
-        found.entry(row.id).or_insert(OtherId::Schedule { stream: row.related });
+        found.entry(row.id).or_insert(OtherId::Schedule {
+            stream: row.related,
+        });
     }
     for row in read::<InstanceFacts>(doing, &instances)? {
         if ids.contains(&row.instance_id) {
-            let InstanceFacts { instance_id, host_name, last_heartbeat_at, live, .. } = row;
-            found.entry(instance_id).or_insert(OtherId::Instance { host_name, last_heartbeat_at, live });
+            let InstanceFacts {
+                instance_id,
+                host_name,
+                last_heartbeat_at,
+                live,
+                ..
+            } = row;
+            found.entry(instance_id).or_insert(OtherId::Instance {
+                host_name,
+                last_heartbeat_at,
+                live,
+            });
         }
     }
     for row in read::<IdRow>(doing, &recorded)? {

@@ -61,7 +61,9 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
     const DOING: &str = "count the work rows";
     let counted = tx.batch(DOING, ask(tx, min_attempts)).await?;
     let tables = WorkTable::ALL.into_iter().zip(&counted);
-    tables.map(|(table, rows)| Ok((table, read(DOING, rows)?.pop().unwrap_or_default()))).collect()
+    tables
+        .map(|(table, rows)| Ok((table, read(DOING, rows)?.pop().unwrap_or_default())))
+        .collect()
 }
 
 /// The statements of [`states`].

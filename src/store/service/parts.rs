@@ -67,8 +67,14 @@ impl Part {
 
 /// The store's bound, if it has one and the statistics say that the part's table is very large.
 pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
-    let Depth::Bounded(rows) = tx.bounds.depth else { return None };
-    let (table, times) = if part == Part::DeadLetters { ("wh_dead_letters", 1) } else { ("wh_outbox", 10) };
+    let Depth::Bounded(rows) = tx.bounds.depth else {
+        return None;
+    };
+    let (table, times) = if part == Part::DeadLetters {
+        ("wh_dead_letters", 1)
+    } else {
+        ("wh_outbox", 10)
+    };
     (*tx.capabilities().estimated_rows.get(table)? > i64::from(rows) * times).then_some(rows)
 }
 
@@ -76,22 +82,38 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
 ///
 /// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is wrong.
 pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
-    narrow_from(tx, part, if part == Part::DeadLetters { TimeOrder::Newest } else { TimeOrder::Oldest }).await
+    narrow_from(
+        tx,
+        part,
+        if part == Part::DeadLetters {
+            TimeOrder::Newest
+        } else {
+            TimeOrder::Oldest
+        },
+    )
+    .await
 }
 
 /// Like [`narrow`], for a list that begins at the given end of the table.
 pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder) -> bool {
-    let Some(bound) = bound(tx, part) else { return false };
+    let Some(bound) = bound(tx, part) else {
+        return false;
+    };
     let (few, half, newest) = (bound / COSTLY, bound / 2, end == TimeOrder::Newest);
     let ask = match part {
         Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
         Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(few),
         Part::Scheduled => statement(SCHEDULED).bind(few),
-        Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx).up_to(None).bind(half).bind(newest),
+        Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
+            .up_to(None)
+            .bind(half)
+            .bind(newest),
     };
     tx.foresee(vec![ask.clone()]).await;
     let edge = tx.ids::<Vec<Uuid>>(DOING, ask).await;
-    let Some(edge) = edge.unwrap_or_default().pop() else { return false };
+    let Some(edge) = edge.unwrap_or_default().pop() else {
+        return false;
+    };
     stop_at(tx, part, end, edge);
     let beyond = match part {
         Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
@@ -105,8 +127,13 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
 }
 
 /// Like [`narrow`], to the newest dead letters that may pass the filter.
-pub(super) async fn narrow_dead_letters(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<bool> {
-    let Some(bound) = bound(tx, Part::DeadLetters) else { return Ok(false) };
+pub(super) async fn narrow_dead_letters(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<bool> {
+    let Some(bound) = bound(tx, Part::DeadLetters) else {
+        return Ok(false);
+    };
     let beyond = stop_after(tx, filter, TimeOrder::Newest, bound / COSTLY).await?;
     Ok(beyond.inspect(|beyond| leave_out(tx, beyond)).is_some())
 }
@@ -120,7 +147,9 @@ pub(super) async fn narrow_search(
     end: TimeOrder,
 ) -> Result<Option<String>> {
     match bound(tx, Part::DeadLetters) {
-        Some(bound) if filter.messages.is_judged() => stop_after(tx, filter, end, bound / COSTLY).await,
+        Some(bound) if filter.messages.is_judged() => {
+            stop_after(tx, filter, end, bound / COSTLY).await
+        }
         Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
         _ => Ok(None),
     }
@@ -136,13 +165,28 @@ async fn stop_after(
     rows: i32,
 ) -> Result<Option<String>> {
     tx.bounds.cuts.remove(Part::DeadLetters.column());
-    let cheap = DeadLetterFilter { messages: filter.messages.without_searches(), ..filter.clone() };
+    let cheap = DeadLetterFilter {
+        messages: filter.messages.without_searches(),
+        ..filter.clone()
+    };
     let sql = DEAD_LETTERS;
     let find = filters::dead_letters(sql, &cheap, &Admitted::ANY, FilterContext::by(tx));
-    let mut edge: Vec<Uuid> = tx.ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest)).await?;
-    let Some(edge) = edge.pop() else { return Ok(None) };
+    let mut edge: Vec<Uuid> = tx
+        .ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest))
+        .await?;
+    let Some(edge) = edge.pop() else {
+        return Ok(None);
+    };
     stop_at(tx, Part::DeadLetters, end, edge);
-    Ok(Some(all_but(end, rows, if cheap.narrows() { "dead letters that may match" } else { "dead letters" })))
+    Ok(Some(all_but(
+        end,
+        rows,
+        if cheap.narrows() {
+            "dead letters that may match"
+        } else {
+            "dead letters"
+        },
+    )))
 }
 
 fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
@@ -151,17 +195,29 @@ fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
         (_, TimeOrder::Oldest) => "<",
         (_, TimeOrder::Newest) => ">",
     };
-    tx.bounds.cuts.insert(part.column(), Cut { column: part.column(), operator, edge });
+    tx.bounds.cuts.insert(
+        part.column(),
+        Cut {
+            column: part.column(),
+            operator,
+            edge,
+        },
+    );
 }
 
 fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
-    let end = if end == TimeOrder::Newest { "newest" } else { "oldest" };
+    let end = if end == TimeOrder::Newest {
+        "newest"
+    } else {
+        "oldest"
+    };
     format!("all but the {end} {count} {rows}")
 }
 
 /// Notes something that a complete reading would have told.
 pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
-    tx.bounds.leave_out(format!("{what} in {}", tx.capabilities().service));
+    tx.bounds
+        .leave_out(format!("{what} in {}", tx.capabilities().service));
 }
 
 /// Where scans stop, if the transaction was narrowed to `part`.

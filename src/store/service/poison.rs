@@ -73,8 +73,16 @@ pub async fn list(
     let sql = if by_attempts { LIST } else { LIST_BY_TIME };
     let doing = "list the poison candidates";
     let Candidates { filter, order, .. } = candidates;
-    let end = if order == CandidateOrder::Newest { TimeOrder::Newest } else { TimeOrder::Oldest };
-    let indexed = filter.messages.attempts.least.is_some_and(|least| least > INDEXED_ABOVE);
+    let end = if order == CandidateOrder::Newest {
+        TimeOrder::Newest
+    } else {
+        TimeOrder::Oldest
+    };
+    let indexed = filter
+        .messages
+        .attempts
+        .least
+        .is_some_and(|least| least > INDEXED_ABOVE);
     let cut = match indexed {
         true if !filter.messages.is_judged() => None,
         false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
@@ -87,7 +95,13 @@ pub async fn list(
     let list = filters::work_rows_up_to(sql, candidates.filter, &admitted, tx.now(), cut)
         .bind(after.map(|after| after.created_at))
         .bind(after.map(|after| after.message_id))
-        .bind(after.map(|after| after.inclusive.iter().map(|table| table.wh_name()).collect::<Vec<_>>()))
+        .bind(after.map(|after| {
+            after
+                .inclusive
+                .iter()
+                .map(|table| table.wh_name())
+                .collect::<Vec<_>>()
+        }))
         .bind(limit)
         .bind(ERROR_TEXT);
     let list = if by_attempts {
@@ -99,7 +113,12 @@ pub async fn list(
 }
 
 /// Narrows a very large outbox, unless the filter excludes it or names streams.
-async fn narrow(tx: &mut ReadTx<'_>, filter: &WorkFilter, part: Part, end: TimeOrder) -> Option<Cut> {
+async fn narrow(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    part: Part,
+    end: TimeOrder,
+) -> Option<Cut> {
     let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
     if has_outbox && filter.messages.stream_ids.is_empty() {
         parts::narrow_from(tx, part, end).await;

@@ -40,14 +40,28 @@ pub struct Privilege {
     pub held: bool,
 }
 
-const WORK: [&str; 4] = ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events"];
+const WORK: [&str; 4] = [
+    "wh_outbox",
+    "wh_inbox",
+    "wh_inbox_state",
+    "wh_perspective_events",
+];
 /// The functions that decide which instances are alive (facts §1.7).
 const ALIVE: [&str; 2] = [RULE, "wh_live_instance_ids"];
 /// Verbs that update work rows in place.
 const WORK_VERBS: [&str; 4] = ["park", "unpark", "retry", "release"];
 /// Verbs that change dead letters without moving them to a work table.
-const DEAD_LETTER_VERBS: [&str; 9] =
-    ["hold", "unhold", "give-up", "retry-by-service", "note", "sweep", "release-cohort", "purge", "restore"];
+const DEAD_LETTER_VERBS: [&str; 9] = [
+    "hold",
+    "unhold",
+    "give-up",
+    "retry-by-service",
+    "note",
+    "sweep",
+    "release-cohort",
+    "purge",
+    "restore",
+];
 
 /// Verbs that repair sagas, after holding their messages.
 const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
@@ -88,17 +102,23 @@ impl Purpose {
     /// The purposes that the session's role was set up for, judging by one privilege that only each of them has.
     pub fn of_role(privileges: &[Privilege]) -> Vec<Self> {
         let holds = |verb: &str, privilege: &str| {
-            privileges.iter().any(|one| one.held && one.verb == verb && one.privilege == privilege)
+            privileges
+                .iter()
+                .any(|one| one.held && one.verb == verb && one.privilege == privilege)
         };
         // Operators share the requester's other privileges.
-        let submits = privileges.iter().any(|one| one.held && one.object.contains(".submit_request("));
+        let submits = privileges
+            .iter()
+            .any(|one| one.held && one.object.contains(".submit_request("));
         let further = [
             (Self::Acting, holds("park", "UPDATE")),
             (Self::Approving, holds(APPROVE, "EXECUTE")),
             (Self::Requesting, submits),
             (Self::Running, holds(RUN, "INSERT")),
         ];
-        let further = further.into_iter().filter_map(|(purpose, holds)| holds.then_some(purpose));
+        let further = further
+            .into_iter()
+            .filter_map(|(purpose, holds)| holds.then_some(purpose));
         [Self::Looking].into_iter().chain(further).collect()
     }
 
@@ -120,7 +140,11 @@ impl Purpose {
 fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static str, &'static str)> {
     let mut needs = BTreeSet::new();
     let mut table = |verb: &'static str, name: &'static str, privileges: &[&'static str]| {
-        needs.extend(privileges.iter().map(|privilege| (verb, "table", name, *privilege)));
+        needs.extend(
+            privileges
+                .iter()
+                .map(|privilege| (verb, "table", name, *privilege)),
+        );
     };
     for verb in WORK_VERBS {
         WORK.iter().for_each(|name| table(verb, name, &["UPDATE"]));
@@ -133,15 +157,21 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
     }
     for verb in ["promote", "replay", "edit", "compensate", "reconcile"] {
-        WORK.iter().for_each(|name| table(verb, name, &["INSERT", "UPDATE", "DELETE"]));
+        WORK.iter()
+            .for_each(|name| table(verb, name, &["INSERT", "UPDATE", "DELETE"]));
         table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
     }
     table("replay", "wh_message_deduplication", &["UPDATE"]);
     table("undo", "wh_perspective_cursors", &["UPDATE"]);
     for verb in ["undo", "restore", "import"] {
-        table(verb, "wh_collective_apply_progress", &["INSERT", "UPDATE", "DELETE"]);
+        table(
+            verb,
+            "wh_collective_apply_progress",
+            &["INSERT", "UPDATE", "DELETE"],
+        );
     }
-    WORK.iter().for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
+    WORK.iter()
+        .for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
     table("undo", "wh_dead_letters", &["INSERT", "UPDATE", "DELETE"]);
     table("undo", "wh_message_deduplication", &["UPDATE"]);
     // A purge needs UPDATE too, because it locks the rows before it deletes them.
@@ -164,7 +194,16 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     table("prune", "items", &["INSERT", "UPDATE"]);
     let changes = WORK_VERBS
         .iter()
-        .chain(&["promote", "replay", "undo", "import", "edit", "erase", "acknowledge", "finding resolve"])
+        .chain(&[
+            "promote",
+            "replay",
+            "undo",
+            "import",
+            "edit",
+            "erase",
+            "acknowledge",
+            "finding resolve",
+        ])
         .chain(&REPAIR_VERBS)
         .chain(&DEAD_LETTER_VERBS);
     for &verb in changes.clone() {
@@ -174,10 +213,17 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
     }
     let mut call = |verb: &'static str, names: &[&'static str]| {
-        needs.extend(names.iter().map(|name| (verb, "function", *name, "EXECUTE")));
+        needs.extend(
+            names
+                .iter()
+                .map(|name| (verb, "function", *name, "EXECUTE")),
+        );
     };
     for &verb in changes {
-        call(verb, &["append_audit", "append_audit_of_chunk", "leave_undone"]);
+        call(
+            verb,
+            &["append_audit", "append_audit_of_chunk", "leave_undone"],
+        );
     }
     call("read", &ALIVE);
     call("read", &super::health::FUNCTIONS);
@@ -185,22 +231,67 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     call("erase", &["erase_items"]);
     call("prune", &["append_audit", "prune_items"]);
     for verb in ["promote", "compensate", "reconcile"] {
-        call(verb, &["move_to_dead_letters", "compute_dead_letter_fingerprint"]);
-        call(verb, &["current_dead_letter_fingerprint_version", "mark_dead_letter_holding"]);
+        call(
+            verb,
+            &["move_to_dead_letters", "compute_dead_letter_fingerprint"],
+        );
+        call(
+            verb,
+            &[
+                "current_dead_letter_fingerprint_version",
+                "mark_dead_letter_holding",
+            ],
+        );
     }
     for verb in REPAIR_VERBS {
         call(verb, &["needs_approval", "use_approval"]);
     }
-    call("audit", &["is_approved", "money_at_risk", "record_look", "items_digest", "prunes_of"]);
+    call(
+        "audit",
+        &[
+            "is_approved",
+            "money_at_risk",
+            "record_look",
+            "items_digest",
+            "prunes_of",
+        ],
+    );
     call("audit", &["notification_state"]);
-    call(REQUEST, &["submit_request", "cancel_request", "abandon_request", "needs_approval"]);
+    call(
+        REQUEST,
+        &[
+            "submit_request",
+            "cancel_request",
+            "abandon_request",
+            "needs_approval",
+        ],
+    );
     call(APPROVE, &["decide_operation"]);
-    call("promote", &["mark_dead_letter_permanently_failed", "schedule_next_dead_letter_attempt"]);
+    call(
+        "promote",
+        &[
+            "mark_dead_letter_permanently_failed",
+            "schedule_next_dead_letter_attempt",
+        ],
+    );
     call("retry", &["compute_partition"]);
-    call("replay", &["compute_partition", "mark_dead_letter_permanently_failed"]);
-    call("replay", &["schedule_next_dead_letter_attempt", "recover_dead_letter", "wh_recover_dead_letter"]);
+    call(
+        "replay",
+        &["compute_partition", "mark_dead_letter_permanently_failed"],
+    );
+    call(
+        "replay",
+        &[
+            "schedule_next_dead_letter_attempt",
+            "recover_dead_letter",
+            "wh_recover_dead_letter",
+        ],
+    );
     call("replay", &["store_inbox_messages"]);
-    call("edit", &["compute_partition", "mark_dead_letter_permanently_failed"]);
+    call(
+        "edit",
+        &["compute_partition", "mark_dead_letter_permanently_failed"],
+    );
     call("hold", &["mark_dead_letter_holding"]);
     call("give-up", &["mark_dead_letter_permanently_failed"]);
     call("unhold", &["schedule_next_dead_letter_attempt"]);
@@ -208,7 +299,10 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     call("release-cohort", &[RELEASE]);
     needs.retain(|(verb, ..)| {
         dead_letters
-            || matches!(*verb, "read" | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN)
+            || matches!(
+                *verb,
+                "read" | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN
+            )
             || WORK_VERBS.contains(verb)
             || FINDING_VERBS.contains(verb)
             || REPAIR_VERBS.contains(verb)
@@ -220,7 +314,10 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
 pub type ConfiguredSql<'a> = (&'static str, &'a str);
 
 /// Collects the SQL of sagas and invariants.
-pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) -> Vec<ConfiguredSql<'a>> {
+pub fn configured_sql<'a>(
+    sagas: &'a [Definition],
+    invariants: &'a [Invariant],
+) -> Vec<ConfiguredSql<'a>> {
     let sql_of = |call: &'a Call| match &call.what {
         Callee::Sql(sql) => Some(sql.as_str()),
         Callee::Command(_) => None,
@@ -228,9 +325,15 @@ pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) 
     let mut found = Vec::new();
     for saga in sagas {
         let probes = saga.probes.iter().filter_map(|probe| sql_of(&probe.call));
-        let queries = [saga.query.as_str()].into_iter().chain(saga.steps.as_deref()).chain(probes);
+        let queries = [saga.query.as_str()]
+            .into_iter()
+            .chain(saga.steps.as_deref())
+            .chain(probes);
         found.extend(queries.map(|sql| (READ, sql)));
-        for (verb, repair) in [("compensate", &saga.compensate), ("complete", &saga.complete)] {
+        for (verb, repair) in [
+            ("compensate", &saga.compensate),
+            ("complete", &saga.complete),
+        ] {
             found.extend(repair.as_ref().and_then(sql_of).map(|sql| (verb, sql)));
         }
     }
@@ -245,10 +348,16 @@ pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) 
 /// Lists the privileges that each verb needs on this service, and whether the session's role has them.
 ///
 /// The service's tables can't be read in this transaction afterwards.
-pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Privilege>> {
+pub async fn needed(
+    tx: &mut ReadTx<'_>,
+    configured: &[ConfiguredSql<'_>],
+) -> Result<Vec<Privilege>> {
     let doing = "read the privileges";
     // needed.sql lists the tables with the library's prefix, but a read model may have any name.
-    let models = library::read_models(tx).await?.into_iter().filter(|model| !model.name.starts_with("wh_"));
+    let models = library::read_models(tx)
+        .await?
+        .into_iter()
+        .filter(|model| !model.name.starts_with("wh_"));
     let schema = tx.capabilities().service.clone();
     let models = models.map(|model| Privilege {
         verb: READ.to_owned(),
@@ -260,12 +369,17 @@ pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Re
     });
     let models: Vec<Privilege> = models.collect();
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
-    tx.control(doing, "SET LOCAL search_path = pg_catalog").await?;
+    tx.control(doing, "SET LOCAL search_path = pg_catalog")
+        .await?;
     let needs = needs(tx.capabilities().dead_letters());
-    let column = |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
-        needs.iter().map(pick).collect::<Vec<_>>()
-    };
-    let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
+    let column =
+        |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
+            needs.iter().map(pick).collect::<Vec<_>>()
+        };
+    let (service, shared) = (
+        tx.capabilities().service.clone(),
+        tx.capabilities().dead_letters_in_public,
+    );
     let needed = statement(NEEDED)
         .bind(service.clone())
         .bind(shared)
@@ -276,8 +390,10 @@ pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Re
     let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
     privileges.extend(models);
     if !configured.is_empty() {
-        let (verbs, sql): (Vec<String>, Vec<String>) =
-            configured.iter().map(|&(verb, sql)| (verb.to_owned(), sql.to_owned())).unzip();
+        let (verbs, sql): (Vec<String>, Vec<String>) = configured
+            .iter()
+            .map(|&(verb, sql)| (verb.to_owned(), sql.to_owned()))
+            .unzip();
         let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
         privileges.extend(tx.rows::<Privilege>(doing, needed).await?);
     }
@@ -286,17 +402,29 @@ pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Re
 
 /// Whether any of the privileges are on our own schema.
 pub fn cover_our_schema(privileges: &[Privilege]) -> bool {
-    privileges.iter().any(|privilege| privilege.schema == "whizbang_operator")
+    privileges
+        .iter()
+        .any(|privilege| privilege.schema == "whizbang_operator")
 }
 
 /// Builds the GRANT statements that a role needs for a purpose.
 pub fn grants(privileges: &[Privilege], role: &str, purpose: Purpose) -> String {
     let role = quoted(role);
-    let needed = by_object(privileges.iter().filter(|privilege| purpose.covers(&privilege.verb)));
-    needed.iter().fold(String::new(), |mut statements, (kind, object, privileges)| {
-        let _ = writeln!(statements, "GRANT {privileges} ON {kind} {object} TO {role};");
-        statements
-    })
+    let needed = by_object(
+        privileges
+            .iter()
+            .filter(|privilege| purpose.covers(&privilege.verb)),
+    );
+    needed.iter().fold(
+        String::new(),
+        |mut statements, (kind, object, privileges)| {
+            let _ = writeln!(
+                statements,
+                "GRANT {privileges} ON {kind} {object} TO {role};"
+            );
+            statements
+        },
+    )
 }
 
 #[derive(FromRow)]
@@ -314,7 +442,12 @@ pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
 pub async fn missing_for(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
     let role = role(tx).await?;
     let needed = needed(tx, &[]).await?;
-    Ok(missing(needed.iter().filter(|one| [verb, READ, "audit"].contains(&&*one.verb)), &role))
+    Ok(missing(
+        needed
+            .iter()
+            .filter(|one| [verb, READ, "audit"].contains(&&*one.verb)),
+        &role,
+    ))
 }
 
 /// Returns the GRANT statements for those of the privileges that the role lacks, in as few statements as possible.
@@ -322,7 +455,10 @@ pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) 
     let lacking = privileges.filter(|one| !one.held);
     let mut objects: Vec<(String, String, Vec<&str>)> = Vec::new();
     for (kind, object, privileges) in by_object(lacking) {
-        match objects.iter_mut().find(|(of, same, _)| *of == kind && *same == privileges) {
+        match objects
+            .iter_mut()
+            .find(|(of, same, _)| *of == kind && *same == privileges)
+        {
             Some((.., objects)) => objects.push(object),
             None => objects.push((kind, privileges, vec![object])),
         }
@@ -331,20 +467,35 @@ pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) 
     objects
         .into_iter()
         .map(|(kind, privileges, objects)| {
-            format!("GRANT {privileges} ON {kind} {} TO {role};", objects.join(", "))
+            format!(
+                "GRANT {privileges} ON {kind} {} TO {role};",
+                objects.join(", ")
+            )
         })
         .collect()
 }
 
 /// Groups privileges into (kind, object, privileges), spelled as in a GRANT.
-fn by_object<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> Vec<(String, &'a str, String)> {
+fn by_object<'a>(
+    privileges: impl Iterator<Item = &'a Privilege>,
+) -> Vec<(String, &'a str, String)> {
     let mut objects: BTreeMap<(usize, &str), BTreeSet<&str>> = BTreeMap::new();
     for one in privileges {
-        let kind = KINDS.iter().position(|kind| *kind == one.kind).unwrap_or(KINDS.len() - 1);
-        objects.entry((kind, &one.object)).or_default().insert(&one.privilege);
+        let kind = KINDS
+            .iter()
+            .position(|kind| *kind == one.kind)
+            .unwrap_or(KINDS.len() - 1);
+        objects
+            .entry((kind, &one.object))
+            .or_default()
+            .insert(&one.privilege);
     }
     let named = |privileges: BTreeSet<&str>| {
-        ORDER.into_iter().filter(|one| privileges.contains(one)).collect::<Vec<_>>().join(", ")
+        ORDER
+            .into_iter()
+            .filter(|one| privileges.contains(one))
+            .collect::<Vec<_>>()
+            .join(", ")
     };
     objects
         .into_iter()

@@ -90,9 +90,21 @@ pub fn ask_details(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> S
     let image = |id: &Uuid| found.images.get(id).copied();
     statement(DETAILS)
         .bind(ids.to_vec())
-        .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
-        .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
-        .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>())
+        .bind(
+            ids.iter()
+                .map(|id| image(id).map(|(operation, _)| operation))
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            ids.iter()
+                .map(|id| image(id).map(|(_, ordinal)| ordinal))
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            ids.iter()
+                .map(|id| found.events.get(id).copied())
+                .collect::<Vec<_>>(),
+        )
         .bind(tx.capabilities().orders_by_version())
 }
 
@@ -103,13 +115,19 @@ pub async fn details(
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
     let ask = ask_details(tx, found, ids);
-    let rows = tx.decoded::<DetailsRow>("read the dead letters", "dead_letter_id", ask).await?;
+    let rows = tx
+        .decoded::<DetailsRow>("read the dead letters", "dead_letter_id", ask)
+        .await?;
     let (rows, odd) = Decoded::split(rows);
     let mut details: BTreeMap<Uuid, Details> = rows
         .into_iter()
         .map(|row| {
             let id = row.dead_letter_id;
-            let image = if row.before_is_made_up { None } else { found.images.get(&id) };
+            let image = if row.before_is_made_up {
+                None
+            } else {
+                found.images.get(&id)
+            };
             let before = image.map(|&(operation_id, ordinal)| BeforeImage {
                 operation_id,
                 ordinal,
@@ -121,18 +139,24 @@ pub async fn details(
         })
         .collect();
     bodies(tx, found, &mut details).await?;
-    Ok((details, odd.into_iter().map(|odd| (odd.id, odd.why)).collect()))
+    Ok((
+        details,
+        odd.into_iter().map(|odd| (odd.id, odd.why)).collect(),
+    ))
 }
 
 impl DetailsRow {
     fn details(self, before: Option<BeforeImage>, event_id: Option<Uuid>) -> Details {
-        let event = self.event_version.zip(self.event_created_at).map(|(version, created_at)| Event {
-            version,
-            stamped: self.event_stamped.unwrap_or_default(),
-            scope_is_json_null: self.event_scope_is_json_null.unwrap_or_default(),
-            flags: self.event_flagged.unwrap_or_default(),
-            created_at,
-        });
+        let event = self
+            .event_version
+            .zip(self.event_created_at)
+            .map(|(version, created_at)| Event {
+                version,
+                stamped: self.event_stamped.unwrap_or_default(),
+                scope_is_json_null: self.event_scope_is_json_null.unwrap_or_default(),
+                flags: self.event_flagged.unwrap_or_default(),
+                created_at,
+            });
         Details {
             body: match self.body.as_str() {
                 "whole" => Body::Whole,
@@ -176,7 +200,9 @@ async fn bodies(
         .iter()
         .map(|candidate| (candidate.letter.source_id, candidate.letter.dead_letter_id))
         .filter(|(_, id)| {
-            details.get(id).is_some_and(|known| known.body == Body::Missing && known.event_id.is_none())
+            details
+                .get(id)
+                .is_some_and(|known| known.body == Body::Missing && known.event_id.is_none())
         })
         .collect();
     if lacking.is_empty() {
@@ -248,7 +274,10 @@ pub async fn surroundings(
     let doing = "read the streams";
     let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
     let of = |table: &str| -> Vec<&DeadLetter> {
-        let letters = found.candidates.iter().map(|candidate| candidate.letter.as_ref());
+        let letters = found
+            .candidates
+            .iter()
+            .map(|candidate| candidate.letter.as_ref());
         letters
             .filter(|letter| letter.source_table == table && asked.contains(&letter.dead_letter_id))
             .collect()
@@ -258,7 +287,10 @@ pub async fn surroundings(
     };
     let outbox = of("wh_outbox");
     if !outbox.is_empty() {
-        let streams: BTreeSet<Uuid> = outbox.iter().filter_map(|letter| letter.stream_id).collect();
+        let streams: BTreeSet<Uuid> = outbox
+            .iter()
+            .filter_map(|letter| letter.stream_id)
+            .collect();
         let scan = !tx.capabilities().outbox_stream_index();
         let ask = statement(OUTBOX_NEIGHBOURS)
             .bind(ids(&outbox))
@@ -291,14 +323,21 @@ pub async fn surroundings(
     let perspective = of("wh_perspective_events");
     if !perspective.is_empty() {
         let perspective = ids(&perspective);
-        let events: Vec<Option<Uuid>> = perspective.iter().map(|id| found.events.get(id).copied()).collect();
+        let events: Vec<Option<Uuid>> = perspective
+            .iter()
+            .map(|id| found.events.get(id).copied())
+            .collect();
         let ask = statement(LATER_ITEMS)
             .bind(perspective)
             .bind(events)
             .bind(live)
             .bind(tx.capabilities().orders_by_version());
         for row in tx.rows::<LaterRow>(doing, ask).await? {
-            let later = LaterMessages { leased: row.leased, waits: row.waits, ..LaterMessages::default() };
+            let later = LaterMessages {
+                leased: row.leased,
+                waits: row.waits,
+                ..LaterMessages::default()
+            };
             known.later.insert(row.dead_letter_id, later);
         }
     }
@@ -313,19 +352,37 @@ struct HabitsRow {
 }
 
 /// Learns what is usual for each of these inbox message types.
-pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTreeMap<String, Habits>> {
+pub async fn habits(
+    tx: &mut ReadTx<'_>,
+    types: &BTreeSet<String>,
+) -> Result<BTreeMap<String, Habits>> {
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(HABITS).bind(types.iter().cloned().collect::<Vec<_>>()).bind(SAMPLE);
+    let ask = statement(HABITS)
+        .bind(types.iter().cloned().collect::<Vec<_>>())
+        .bind(SAMPLE);
     let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", ask).await?;
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
-        let unsampled = types.iter().filter(|name| rows.iter().all(|row| row.message_type != **name));
+        let unsampled = types
+            .iter()
+            .filter(|name| rows.iter().all(|row| row.message_type != **name));
         let ask = statement(PROJECTED).bind(unsampled.cloned().collect::<Vec<_>>());
-        rows.extend(tx.rows::<HabitsRow>("determine which types are events", ask).await?);
+        rows.extend(
+            tx.rows::<HabitsRow>("determine which types are events", ask)
+                .await?,
+        );
     }
 
-    let habits = |row: HabitsRow| (row.message_type, Habits { is_event: row.is_event, flags: row.flags });
+    let habits = |row: HabitsRow| {
+        (
+            row.message_type,
+            Habits {
+                is_event: row.is_event,
+                flags: row.flags,
+            },
+        )
+    };
     Ok(rows.into_iter().map(habits).collect())
 }
 
@@ -346,32 +403,53 @@ pub async fn deaths(
 ) -> Result<BTreeMap<Uuid, usize>> {
     let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
     let mut of_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
-    for candidate in found.candidates.iter().filter(|candidate| candidate.owner != Owner::Foreign) {
-        of_message.entry(candidate.letter.source_id).or_default().push(&candidate.letter);
+    for candidate in found
+        .candidates
+        .iter()
+        .filter(|candidate| candidate.owner != Owner::Foreign)
+    {
+        of_message
+            .entry(candidate.letter.source_id)
+            .or_default()
+            .push(&candidate.letter);
     }
     let messages: Vec<Uuid> = of_message.keys().copied().collect();
-    let ask = statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT);
+    let ask = statement(FORMER_DEATHS)
+        .bind(messages)
+        .bind(tx.service())
+        .bind(ERROR_TEXT);
     let mut former: BTreeMap<Uuid, Vec<Death>> = BTreeMap::new();
     let recorded = match tx.capabilities().operator_schema {
-        true => tx.rows::<Death>("check for earlier dead letters", ask).await?,
+        true => {
+            tx.rows::<Death>("check for earlier dead letters", ask)
+                .await?
+        }
         false => Vec::new(),
     };
     for death in recorded {
         former.entry(death.message_id).or_default().push(death);
     }
-    let compared =
-        of_message.iter().filter(|(message, letters)| letters.len() > 1 || former.contains_key(message));
-    let compared: Vec<Uuid> =
-        compared.flat_map(|(_, letters)| letters).map(|letter| letter.dead_letter_id).collect();
+    let compared = of_message
+        .iter()
+        .filter(|(message, letters)| letters.len() > 1 || former.contains_key(message));
+    let compared: Vec<Uuid> = compared
+        .flat_map(|(_, letters)| letters)
+        .map(|letter| letter.dead_letter_id)
+        .collect();
     let errors = errors(tx, compared).await?;
     let mut counts = BTreeMap::new();
     for (message, letters) in of_message {
         let deleted = former.remove(&message).unwrap_or_default();
-        for &letter in letters.iter().filter(|letter| asked.contains(&letter.dead_letter_id)) {
+        for &letter in letters
+            .iter()
+            .filter(|letter| asked.contains(&letter.dead_letter_id))
+        {
             let error = errors.get(&letter.dead_letter_id);
             // An uninformative error, or a message removed before it failed, does not count as the same death.
             let known = matches!(error, Some(Some(Some(_))));
-            let others = letters.iter().filter(|other| other.dead_letter_id != letter.dead_letter_id);
+            let others = letters
+                .iter()
+                .filter(|other| other.dead_letter_id != letter.dead_letter_id);
             let still_there = others.filter(|other| {
                 other.source_table == letter.source_table
                     && other.generation == letter.generation
@@ -384,7 +462,10 @@ pub async fn deaths(
                     && Some(&death.error_text.as_deref().map(signature)) == error
                     && known
             });
-            counts.insert(letter.dead_letter_id, 1 + still_there.count() + deleted.count());
+            counts.insert(
+                letter.dead_letter_id,
+                1 + still_there.count() + deleted.count(),
+            );
         }
     }
     Ok(counts)
@@ -400,7 +481,10 @@ struct ErrorText {
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
     let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
     let found: Vec<ErrorText> = tx.rows("read the errors", ask).await?;
-    Ok(found.into_iter().filter_map(|row| Some((row.id, row.text?))).collect())
+    Ok(found
+        .into_iter()
+        .filter_map(|row| Some((row.id, row.text?)))
+        .collect())
 }
 
 /// Classifies each dead letter's error for comparison: absent, uninformative, or a signature.

@@ -47,12 +47,19 @@ impl StreamLetterRow {
     /// Returns `None` for a dead letter that has no place in a stream.
     fn into_letter(self) -> Option<StreamLetter> {
         let table = SourceTable::from_wh_name(&self.source_table)?.replay_table();
-        let step = next_step(FailureReason::from_i32(self.failure_reason), self.recovery_attempts);
+        let step = next_step(
+            FailureReason::from_i32(self.failure_reason),
+            self.recovery_attempts,
+        );
 
         Some(StreamLetter {
             dead_letter_id: self.dead_letter_id,
             message_id: self.source_id,
-            queue: LetterQueue { table, stream_id: self.stream_id?, perspective: self.perspective_name },
+            queue: LetterQueue {
+                table,
+                stream_id: self.stream_id?,
+                perspective: self.perspective_name,
+            },
             message_type: self.message_type,
             is_open: self.is_open,
             ordering_id: self.ordering_id?,
@@ -68,24 +75,46 @@ impl StreamLetterRow {
 
 /// The statement of [`stream_letters`], to prefetch it. There is none if no dead letter has a stream.
 pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
-    let streams: BTreeSet<Uuid> = letters.iter().filter_map(|letter| letter.stream()).collect();
+    let streams: BTreeSet<Uuid> = letters
+        .iter()
+        .filter_map(|letter| letter.stream())
+        .collect();
     if streams.is_empty() {
         return None;
     }
 
     let ask = statement(OPEN_LETTERS)
-        .bind(letters.iter().map(|letter| letter.dead_letter_id).collect::<Vec<_>>())
+        .bind(
+            letters
+                .iter()
+                .map(|letter| letter.dead_letter_id)
+                .collect::<Vec<_>>(),
+        )
         .bind(streams.into_iter().collect::<Vec<_>>())
-        .bind(letters.iter().any(|letter| replay_table(letter) == Some(WorkTable::Inbox)))
+        .bind(
+            letters
+                .iter()
+                .any(|letter| replay_table(letter) == Some(WorkTable::Inbox)),
+        )
         .bind(tx.capabilities().recovery().follows_message);
     Some(ask)
 }
 
 /// Reads these dead letters as members of their streams, together with the other open dead letters there.
-pub async fn stream_letters(tx: &mut ReadTx<'_>, letters: &[&DeadLetter]) -> Result<Vec<StreamLetter>> {
-    let Some(ask) = ask_stream_letters(tx, letters) else { return Ok(Vec::new()) };
-    let rows: Vec<StreamLetterRow> = tx.rows("look for earlier dead letters in the streams", ask).await?;
-    Ok(rows.into_iter().filter_map(StreamLetterRow::into_letter).collect())
+pub async fn stream_letters(
+    tx: &mut ReadTx<'_>,
+    letters: &[&DeadLetter],
+) -> Result<Vec<StreamLetter>> {
+    let Some(ask) = ask_stream_letters(tx, letters) else {
+        return Ok(Vec::new());
+    };
+    let rows: Vec<StreamLetterRow> = tx
+        .rows("look for earlier dead letters in the streams", ask)
+        .await?;
+    Ok(rows
+        .into_iter()
+        .filter_map(StreamLetterRow::into_letter)
+        .collect())
 }
 
 #[derive(FromRow)]
@@ -111,8 +140,22 @@ pub async fn later_events(
     let ask = statement(LATER_EVENTS).bind(ids).bind(received_at);
     let rows: Vec<LaterEventsRow> = tx.rows("look for later events in the streams", ask).await?;
 
-    let later = |LaterEventsRow { dead_letter_id, is_stored, waits, waits_unsequenced, follows_requeued }| {
-        (dead_letter_id, LaterEvents { is_stored, waits, waits_unsequenced, follows_requeued })
+    let later = |LaterEventsRow {
+                     dead_letter_id,
+                     is_stored,
+                     waits,
+                     waits_unsequenced,
+                     follows_requeued,
+                 }| {
+        (
+            dead_letter_id,
+            LaterEvents {
+                is_stored,
+                waits,
+                waits_unsequenced,
+                follows_requeued,
+            },
+        )
     };
     Ok(rows.into_iter().map(later).collect())
 }

@@ -71,8 +71,12 @@ impl ReplayCandidates {
     pub fn of(&self, id: Uuid) -> &[Candidate] {
         let message = self.messages.get(&id).copied().unwrap_or(id);
         let of = |candidate: &Candidate| candidate.letter.source_id;
-        let begin = self.candidates.partition_point(|candidate| of(candidate) < message);
-        let end = self.candidates.partition_point(|candidate| of(candidate) <= message);
+        let begin = self
+            .candidates
+            .partition_point(|candidate| of(candidate) < message);
+        let end = self
+            .candidates
+            .partition_point(|candidate| of(candidate) <= message);
         &self.candidates[begin..end]
     }
 }
@@ -92,7 +96,10 @@ struct EvidenceRow {
 /// Finds dead letters by dead letter id or message id, and determines who owns them.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
-    let mut found = ReplayCandidates { unreadable, ..ReplayCandidates::default() };
+    let mut found = ReplayCandidates {
+        unreadable,
+        ..ReplayCandidates::default()
+    };
     let mut evidence = BTreeMap::new();
     if !letters.is_empty() {
         let others;
@@ -105,7 +112,9 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     let work = |letter: &DeadLetter| (letter.source_id, replay_table(letter));
     let mut newest: BTreeMap<_, (Instant, Uuid)> = BTreeMap::new();
     for letter in &letters {
-        let died = newest.entry(work(letter)).or_insert((Instant::NegInfinity, Uuid::nil()));
+        let died = newest
+            .entry(work(letter))
+            .or_insert((Instant::NegInfinity, Uuid::nil()));
         *died = (*died).max(letter.chronological_key());
     }
     for letter in letters {
@@ -113,10 +122,14 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         let superseded = has_trigger
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
-            && newest.get(&work(&letter)).is_some_and(|(_, id)| *id != letter.dead_letter_id);
+            && newest
+                .get(&work(&letter))
+                .is_some_and(|(_, id)| *id != letter.dead_letter_id);
         let known = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
         let (owner, why) = known.judge(&service);
-        found.messages.insert(letter.dead_letter_id, letter.source_id);
+        found
+            .messages
+            .insert(letter.dead_letter_id, letter.source_id);
         found.candidates.push(Candidate {
             letter: letter.into(),
             owner,
@@ -125,9 +138,12 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             superseded,
         });
     }
-    found
-        .candidates
-        .sort_by_key(|candidate| (candidate.letter.source_id, candidate.letter.chronological_key()));
+    found.candidates.sort_by_key(|candidate| {
+        (
+            candidate.letter.source_id,
+            candidate.letter.chronological_key(),
+        )
+    });
     Ok(found)
 }
 
@@ -138,7 +154,10 @@ async fn evidence_here(
     found: &mut ReplayCandidates,
 ) -> Result<(BTreeMap<Uuid, Evidence>, Vec<OtherSchema>)> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let movers: BTreeSet<Uuid> = letters.iter().filter_map(|letter| letter.dead_lettered_by).collect();
+    let movers: BTreeSet<Uuid> = letters
+        .iter()
+        .filter_map(|letter| letter.dead_lettered_by)
+        .collect();
     let has = |table| tx.capabilities().table(table);
     let evicts = has("wh_instance_evictions");
     let registers = has("wh_message_associations") && has("wh_service_config");
@@ -153,15 +172,22 @@ async fn evidence_here(
     let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
     for row in read::<EvidenceRow>(doing, &rows)? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
-            found.images.insert(row.dead_letter_id, (operation, ordinal));
+            found
+                .images
+                .insert(row.dead_letter_id, (operation, ordinal));
         }
         if let Some(event) = row.event_id {
             found.events.insert(row.dead_letter_id, event);
         }
-        let mut known =
-            Evidence { promoted_in: row.promoted_in, mover_here: row.mover_here, ..Evidence::default() };
+        let mut known = Evidence {
+            promoted_in: row.promoted_in,
+            mover_here: row.mover_here,
+            ..Evidence::default()
+        };
         if row.deduplicated {
-            known.traces_here.push("its id is in the deduplication table");
+            known
+                .traces_here
+                .push("its id is in the deduplication table");
         }
         if row.event_stored {
             known.traces_here.push("its event is in the event store");
@@ -169,11 +195,21 @@ async fn evidence_here(
         evidence.insert(row.dead_letter_id, known);
     }
     let evicted: BTreeSet<Uuid> = read_ids(doing, &evicted)?;
-    for letter in letters.iter().filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by))) {
-        evidence.entry(letter.dead_letter_id).or_default().mover_here = true;
+    for letter in letters
+        .iter()
+        .filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by)))
+    {
+        evidence
+            .entry(letter.dead_letter_id)
+            .or_default()
+            .mover_here = true;
     }
     for letter in read_ids::<Vec<_>>(doing, &associated)? {
-        evidence.entry(letter).or_default().traces_here.push("its type is registered for this service");
+        evidence
+            .entry(letter)
+            .or_default()
+            .traces_here
+            .push("its type is registered for this service");
     }
     Ok((evidence, read(FIND_OTHERS, &others)?))
 }
@@ -184,13 +220,19 @@ const FIND_OTHERS: &str = "look for other services";
 fn other_schemas(tx: &ReadTx<'_>) -> Statement {
     let capabilities = tx.capabilities();
     let own = &capabilities.service;
-    let others: Vec<String> =
-        capabilities.services.iter().filter(|service| *service != own).cloned().collect();
+    let others: Vec<String> = capabilities
+        .services
+        .iter()
+        .filter(|service| *service != own)
+        .cloned()
+        .collect();
     let public_may_have_copies = !capabilities.dead_letters_in_public && own != "public";
     if others.is_empty() && !public_may_have_copies {
         return statement(NOTHING);
     }
-    statement(ELSEWHERE).bind(others).bind(public_may_have_copies)
+    statement(ELSEWHERE)
+        .bind(others)
+        .bind(public_may_have_copies)
 }
 
 #[derive(FromRow)]
@@ -245,7 +287,8 @@ async fn look_into(
     let doing = "read another service";
     if schema.service && schema.traces {
         let inbox = |letter: &DeadLetter| {
-            matches!(letter.source_table.as_str(), "wh_inbox" | "broker").then_some(letter.source_id)
+            matches!(letter.source_table.as_str(), "wh_inbox" | "broker")
+                .then_some(letter.source_id)
         };
         let event = |letter: &DeadLetter| match letter.source_table.as_str() {
             "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
@@ -253,7 +296,12 @@ async fn look_into(
         };
         let ask = statement(TRACES_ELSEWHERE)
             .bind(ids.clone())
-            .bind(letters.iter().map(|letter| letter.dead_lettered_by).collect::<Vec<_>>())
+            .bind(
+                letters
+                    .iter()
+                    .map(|letter| letter.dead_lettered_by)
+                    .collect::<Vec<_>>(),
+            )
             .bind(letters.iter().map(inbox).collect::<Vec<_>>())
             .bind(letters.iter().map(event).collect::<Vec<_>>());
         for row in tx.rows::<Traces>(doing, ask).await? {
@@ -269,7 +317,11 @@ async fn look_into(
     if schema.dead_letters {
         let ask = statement(COPIES_ELSEWHERE).bind(ids);
         for letter in tx.ids::<Vec<_>>(doing, ask).await? {
-            evidence.entry(letter).or_default().copies.push(schema.schema.clone());
+            evidence
+                .entry(letter)
+                .or_default()
+                .copies
+                .push(schema.schema.clone());
         }
     }
     Ok(())

@@ -68,7 +68,10 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Re
     if rows.is_empty() {
         return Ok(EvidenceById::new());
     }
-    let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows.iter().map(|(table, id)| (table.wh_name(), *id)).unzip();
+    let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows
+        .iter()
+        .map(|(table, id)| (table.wh_name(), *id))
+        .unzip();
     read(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
 }
 
@@ -78,21 +81,35 @@ pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<
         return Ok(BTreeMap::new());
     }
     let ask = statement(PURGED).bind(streams);
-    Ok(tx.rows::<(Uuid, Instant)>("look for purged streams", ask).await?.into_iter().collect())
+    Ok(tx
+        .rows::<(Uuid, Instant)>("look for purged streams", ask)
+        .await?
+        .into_iter()
+        .collect())
 }
 
 pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
 
 async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
     // The statement reads these tables through shapes, which are empty without a grant. Asking notes that.
-    let tables =
-        [PURGE_MARKERS, "wh_receptor_handled", "wh_receptor_handled_coverage", "wh_perspective_applied"];
+    let tables = [
+        PURGE_MARKERS,
+        "wh_receptor_handled",
+        "wh_receptor_handled_coverage",
+        "wh_perspective_applied",
+    ];
     for table in tables {
         tx.can_check(table);
     }
-    let knows_archive = tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
-    let rows: Vec<EvidenceRow> = tx.rows("check whether the messages may run again", ask).await?;
-    Ok(rows.into_iter().map(|row| (row.id, row.evidence(knows_archive))).collect())
+    let knows_archive =
+        tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
+    let rows: Vec<EvidenceRow> = tx
+        .rows("check whether the messages may run again", ask)
+        .await?;
+    Ok(rows
+        .into_iter()
+        .map(|row| (row.id, row.evidence(knows_archive)))
+        .collect())
 }
 
 #[derive(FromRow)]
@@ -118,7 +135,9 @@ impl EvidenceRow {
     fn evidence(self, knows_archive: bool) -> Evidence {
         let restore = match self.restore_state.as_deref() {
             Some("Pending" | "Restoring") => Some(Restore::Running),
-            Some("Failed") => Some(Restore::Failed { error: self.restore_error }),
+            Some("Failed") => Some(Restore::Failed {
+                error: self.restore_error,
+            }),
             _ => None,
         };
         Evidence {
@@ -126,7 +145,10 @@ impl EvidenceRow {
             is_event: self.is_event,
             is_stored: self.is_stored,
             stream: Stream {
-                purge: self.stream_id.zip(self.purged_at).map(|(stream_id, at)| Purge { stream_id, at }),
+                purge: self
+                    .stream_id
+                    .zip(self.purged_at)
+                    .map(|(stream_id, at)| Purge { stream_id, at }),
                 sealed_at: self.sealed_at,
                 archived: knows_archive.then_some(self.archived),
                 restore,

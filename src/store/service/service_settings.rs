@@ -30,9 +30,12 @@ struct Setting {
 /// number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(DAY));
-    let setting: Option<Setting> =
-        tx.optional("read the service's settings", ask_inbox_retention(tx)).await?;
-    let Some(Setting { value }) = setting else { return Ok(days(STUCK_INBOX_RETENTION_DAYS)) };
+    let setting: Option<Setting> = tx
+        .optional("read the service's settings", ask_inbox_retention(tx))
+        .await?;
+    let Some(Setting { value }) = setting else {
+        return Ok(days(STUCK_INBOX_RETENTION_DAYS));
+    };
     value.trim().parse().map(days).map_err(|_| {
         Error::config(format!(
             "cannot determine when the service deletes inbox rows: its setting {INBOX_RETENTION} is \
@@ -44,5 +47,10 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
 
 /// The query behind [`stuck_inbox_retention`], for prefetching.
 pub fn ask_inbox_retention(tx: &ReadTx<'_>) -> Statement {
-    statement(if tx.capabilities().table("wh_settings") { VALUE } else { NOTHING }).bind(INBOX_RETENTION)
+    statement(if tx.capabilities().table("wh_settings") {
+        VALUE
+    } else {
+        NOTHING
+    })
+    .bind(INBOX_RETENTION)
 }

@@ -13,7 +13,11 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
     let table = |table| completed(table, statement, schema);
     let query = |file| format!("({})", fit(&one_line(file), schema, None));
     let part = |name| match cut {
-        Some(Cut { column, operator, edge }) => {
+        Some(Cut {
+            column,
+            operator,
+            edge,
+        }) => {
             let rows = completed(name, &format!("{statement} {column}"), schema);
             format!("(SELECT * FROM {rows} AS t WHERE t.{column} {operator} '{edge}'::uuid)")
         }
@@ -24,7 +28,11 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         if !statement.contains("is_unstored") {
             return rows;
         }
-        let is_unstored = if schema.has_inbox_chain() { one_line(IS_UNSTORED) } else { "false".to_owned() };
+        let is_unstored = if schema.has_inbox_chain() {
+            one_line(IS_UNSTORED)
+        } else {
+            "false".to_owned()
+        };
         format!("(SELECT t.*, {is_unstored} AS is_unstored FROM {rows} AS t)")
     };
 
@@ -33,10 +41,16 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         "outbox_part" => part("wh_outbox"),
         "dead_letters_part" => part("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
-        "inbox_rows" if schema.split_inbox() => inbox(query(sql!("service/shapes/inbox_parted.sql"))),
+        "inbox_rows" if schema.split_inbox() => {
+            inbox(query(sql!("service/shapes/inbox_parted.sql")))
+        }
         "inbox_states" if schema.split_inbox() => inbox(table("wh_inbox_state")),
-        "stateful_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateful_inbox.sql")),
-        "stateless_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateless_inbox.sql")),
+        "stateful_inbox" if schema.split_inbox() => {
+            query(sql!("service/shapes/stateful_inbox.sql"))
+        }
+        "stateless_inbox" if schema.split_inbox() => {
+            query(sql!("service/shapes/stateless_inbox.sql"))
+        }
         "inbox_rows" | "inbox_states" => inbox(table("wh_inbox")),
         "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
@@ -49,13 +63,19 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         "streamless_letters" => query(sql!("service/shapes/streamless_letters.sql")),
         "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
         "recorded_items" => query(NO_ITEMS),
-        "recorded_operations" if schema.operator_schema => "whizbang_operator.operations".to_owned(),
+        "recorded_operations" if schema.operator_schema => {
+            "whizbang_operator.operations".to_owned()
+        }
         "recorded_operations" => query(NO_OPERATIONS),
         "dated_operations" => query(sql!("service/shapes/dated_operations.sql")),
         "plan_applications" => query(sql!("service/shapes/applications.sql")),
         _ => {
             let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
-            if schema.reads(table) { (*table).to_owned() } else { format!("(SELECT {columns} WHERE false)") }
+            if schema.reads(table) {
+                (*table).to_owned()
+            } else {
+                format!("(SELECT {columns} WHERE false)")
+            }
         }
     })
 }
@@ -71,8 +91,16 @@ const NO_OPERATIONS: &str =
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape, its table, and the
 /// columns that statements read.
 const OPTIONAL: [(&str, &str, &str); 8] = [
-    ("emission_claims", "wh_unique_emission_claims", "NULL::text AS claim_key"),
-    ("perspective_registry", "wh_perspective_registry", "NULL::text AS table_name"),
+    (
+        "emission_claims",
+        "wh_unique_emission_claims",
+        "NULL::text AS claim_key",
+    ),
+    (
+        "perspective_registry",
+        "wh_perspective_registry",
+        "NULL::text AS table_name",
+    ),
     (
         "purge_markers",
         "wh_stream_purge_markers",
@@ -88,15 +116,30 @@ const OPTIONAL: [(&str, &str, &str); 8] = [
         "wh_archive_restore_requests",
         "NULL::uuid AS stream_id, NULL::text AS state, NULL::text AS error",
     ),
-    ("handled_events", "wh_receptor_handled", "NULL::uuid AS event_id"),
-    ("handled_coverage", "wh_receptor_handled_coverage", "NULL::timestamptz AS covers_from"),
-    ("applied_events", "wh_perspective_applied", "NULL::uuid AS event_id, NULL::text AS perspective_name"),
+    (
+        "handled_events",
+        "wh_receptor_handled",
+        "NULL::uuid AS event_id",
+    ),
+    (
+        "handled_coverage",
+        "wh_receptor_handled_coverage",
+        "NULL::timestamptz AS covers_from",
+    ),
+    (
+        "applied_events",
+        "wh_perspective_applied",
+        "NULL::uuid AS event_id, NULL::text AS perspective_name",
+    ),
 ];
 
 /// The columns that a table may lack, and what is read in their place.
 fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
     match table {
-        "wh_outbox" => vec![("coalesce_group", "NULL::text"), ("emission_position", "NULL::bigint")],
+        "wh_outbox" => vec![
+            ("coalesce_group", "NULL::text"),
+            ("emission_position", "NULL::bigint"),
+        ],
         "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
         "wh_perspective_events" => vec![
             ("failures", "NULL::int"),
@@ -104,7 +147,11 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
             // The count that decides dead-lettering (facts §1.4).
             (
                 "tries",
-                if schema.column(table, "failures") { "coalesce(failures, attempts)" } else { "attempts" },
+                if schema.column(table, "failures") {
+                    "coalesce(failures, attempts)"
+                } else {
+                    "attempts"
+                },
             ),
         ],
         "wh_event_store" => vec![
@@ -127,7 +174,10 @@ pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<
     let mut names_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {
         let word = piece.trim_end();
-        match names_relation.then(|| shape(word, statement, schema, cut)).flatten() {
+        match names_relation
+            .then(|| shape(word, statement, schema, cut))
+            .flatten()
+        {
             Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
             None => fitted.push_str(piece),
         }
@@ -148,13 +198,23 @@ fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
         return table.to_owned();
     }
     // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
-    let present = schema.columns(table).filter(|column| statement.contains(column)).map(quoted);
-    format!("(SELECT {} FROM {table})", present.chain(lacking).collect::<Vec<_>>().join(", "))
+    let present = schema
+        .columns(table)
+        .filter(|column| statement.contains(column))
+        .map(quoted);
+    format!(
+        "(SELECT {} FROM {table})",
+        present.chain(lacking).collect::<Vec<_>>().join(", ")
+    )
 }
 
 /// The code of a file on one line, which stays harmless if a comment happens to name the shape.
 fn one_line(file: &str) -> String {
-    file.lines().filter_map(|line| line.split("--").next()).map(str::trim).collect::<Vec<_>>().join(" ")
+    file.lines()
+        .filter_map(|line| line.split("--").next())
+        .map(str::trim)
+        .collect::<Vec<_>>()
+        .join(" ")
 }
 
 #[cfg(test)]
@@ -163,14 +223,23 @@ mod tests {
 
     fn outbox_with(columns: &[&str]) -> Capabilities {
         let columns = columns.iter().map(|column| (*column).to_owned()).collect();
-        Capabilities { tables: [("wh_outbox".to_owned(), columns)].into(), ..Capabilities::default() }
+        Capabilities {
+            tables: [("wh_outbox".to_owned(), columns)].into(),
+            ..Capabilities::default()
+        }
     }
 
     #[test]
     fn a_shape_is_the_table_unless_it_lacks_a_column_that_is_read() {
-        let (old, new) = (outbox_with(&["status", "error"]), outbox_with(&["status", "coalesce_group"]));
+        let (old, new) = (
+            outbox_with(&["status", "error"]),
+            outbox_with(&["status", "coalesce_group"]),
+        );
         let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
-        assert_eq!(fit(grouped, &new, None), "SELECT w.status, w.coalesce_group FROM wh_outbox AS w");
+        assert_eq!(
+            fit(grouped, &new, None),
+            "SELECT w.status, w.coalesce_group FROM wh_outbox AS w"
+        );
         assert_eq!(
             fit(grouped, &old, None),
             r#"SELECT w.status, w.coalesce_group FROM (SELECT "status", NULL::text AS coalesce_group FROM wh_outbox) AS w"#
@@ -183,7 +252,8 @@ mod tests {
 
     #[test]
     fn only_relations_are_replaced() {
-        let statement = "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
+        let statement =
+            "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
         assert_eq!(fit(statement, &outbox_with(&[]), None), statement);
     }
 }

@@ -57,6 +57,9 @@ pub async fn candidates(
         IdSpace::Findings if tx.capabilities().findings => FINDINGS,
         IdSpace::Operations | IdSpace::Findings => return Ok(Some(Vec::new())),
     };
-    let search = statement(query).bind(short.patterns().to_vec()).bind(MAX_CANDIDATES as i64);
-    tx.rows_within(Some(limit), "search for the short id", search).await
+    let search = statement(query)
+        .bind(short.patterns().to_vec())
+        .bind(MAX_CANDIDATES as i64);
+    tx.rows_within(Some(limit), "search for the short id", search)
+        .await
 }

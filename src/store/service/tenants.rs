@@ -53,11 +53,23 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     parts::narrow_dead_letters(tx, filter).await?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let count =
-        filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx)).bind(None::<Vec<Uuid>>);
+    let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx))
+        .bind(None::<Vec<Uuid>>);
     tx.each("count the dead letters by tenant", count, |row: Row| {
-        let Row { tenant: key, count, oldest, newest, .. } = row;
-        take(Group { key, count, oldest, newest, ..Group::default() });
+        let Row {
+            tenant: key,
+            count,
+            oldest,
+            newest,
+            ..
+        } = row;
+        take(Group {
+            key,
+            count,
+            oldest,
+            newest,
+            ..Group::default()
+        });
     })
     .await
 }
@@ -70,11 +82,15 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
     let doing = "look for the tenants";
     let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
     let rows: Vec<Row> = tx.rows(doing, look).await?;
-    Ok(rows.into_iter().filter_map(|row| row.id.zip(row.tenant)).collect())
+    Ok(rows
+        .into_iter()
+        .filter_map(|row| row.id.zip(row.tenant))
+        .collect())
 }
 
 pub async fn of_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
-    let rows: Vec<(Option<String>,)> =
-        tx.rows("look for the tenant", statement(OF_WORK_ROW).bind(id)).await?;
+    let rows: Vec<(Option<String>,)> = tx
+        .rows("look for the tenant", statement(OF_WORK_ROW).bind(id))
+        .await?;
     Ok(rows.into_iter().find_map(|(tenant,)| tenant))
 }

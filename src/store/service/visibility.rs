@@ -24,7 +24,10 @@ queries! {
     INVALID_TEXT = [sql!("service/visibility/invalid_text.sql")], needs: ["wh_dead_letters"];
 }
 
-columns!(Standby { lag_seconds, paused });
+columns!(Standby {
+    lag_seconds,
+    paused
+});
 
 /// The query behind [`standby`], for batching.
 ///
@@ -38,19 +41,25 @@ pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<Standby>> {
     if !tx.capabilities().standby {
         return Ok(None);
     }
-    tx.optional("measure the standby's lag", statement(STANDBY)).await
+    tx.optional("measure the standby's lag", statement(STANDBY))
+        .await
 }
 
 /// The tables in which row-level security applies to this role.
 pub async fn filtered_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
-    let ask = statement(FILTERED_TABLES).bind(tx.service()).bind(tx.capabilities().dead_letters_in_public);
+    let ask = statement(FILTERED_TABLES)
+        .bind(tx.service())
+        .bind(tx.capabilities().dead_letters_in_public);
     let tables: Vec<(String,)> = tx.rows("look for row-level security", ask).await?;
     Ok(tables.into_iter().map(|(name,)| name).collect())
 }
 
 /// Whether the database accepts any bytes as text.
 pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
-    Ok(tx.row::<(bool,)>("read the encoding", statement(SQL_ASCII)).await?.0)
+    Ok(tx
+        .row::<(bool,)>("read the encoding", statement(SQL_ASCII))
+        .await?
+        .0)
 }
 
 /// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they couldn't be searched.
@@ -58,8 +67,14 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
     if !tx.capabilities().dead_letters() {
         return Ok(None);
     }
-    let rows = tx.rows_within::<(String,)>(Some(limit), "look for invalid text", statement(INVALID_TEXT));
-    Ok(rows.await?.map(|rows| rows.into_iter().map(|(name,)| name).collect()))
+    let rows = tx.rows_within::<(String,)>(
+        Some(limit),
+        "look for invalid text",
+        statement(INVALID_TEXT),
+    );
+    Ok(rows
+        .await?
+        .map(|rows| rows.into_iter().map(|(name,)| name).collect()))
 }
 
 impl Store {
@@ -78,7 +93,10 @@ impl Store {
             return error;
         }
         error
-            .hint(format!("these rows have text that is not valid UTF-8: {}", rows.join(", ")))
+            .hint(format!(
+                "these rows have text that is not valid UTF-8: {}",
+                rows.join(", ")
+            ))
             .hint("correct their text with SQL, or use ids or a filter that leaves them out")
     }
 }

@@ -24,7 +24,14 @@ impl Shape {
     /// What an empty database gets.
     pub const NEWEST: Self = Self::Complete;
 
-    const ALL: [Self; 6] = [Self::First, Self::C, Self::D, Self::E, Self::EPlus, Self::Complete];
+    const ALL: [Self; 6] = [
+        Self::First,
+        Self::C,
+        Self::D,
+        Self::E,
+        Self::EPlus,
+        Self::Complete,
+    ];
 
     /// The marker that this shape's last files write to wh_schema_versions.
     fn mark(self) -> &'static str {
@@ -114,8 +121,14 @@ pub fn files(shape: Shape) -> impl Iterator<Item = (&'static str, &'static str)>
 }
 
 /// Like [`files`], but skips those already applied for `from`.
-pub fn files_between(from: Option<Shape>, to: Shape) -> impl Iterator<Item = (&'static str, &'static str)> {
-    FILES.iter().filter(move |(_, of, _)| Some(*of) > from && *of <= to).map(|(name, _, text)| (*name, *text))
+pub fn files_between(
+    from: Option<Shape>,
+    to: Shape,
+) -> impl Iterator<Item = (&'static str, &'static str)> {
+    FILES
+        .iter()
+        .filter(move |(_, of, _)| Some(*of) > from && *of <= to)
+        .map(|(name, _, text)| (*name, *text))
 }
 
 #[cfg(test)]
@@ -130,7 +143,13 @@ mod tests {
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
         names.sort();
-        assert_eq!(names, FILES.iter().map(|(name, ..)| format!("{name}.sql")).collect::<Vec<_>>());
+        assert_eq!(
+            names,
+            FILES
+                .iter()
+                .map(|(name, ..)| format!("{name}.sql"))
+                .collect::<Vec<_>>()
+        );
     }
 
     #[test]

@@ -39,7 +39,10 @@ pub struct RowKey {
 
 impl FromRow<'_, PgRow> for RowKey {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        Ok(Self { table: table(row)?, message_id: row.try_get("message_id")? })
+        Ok(Self {
+            table: table(row)?,
+            message_id: row.try_get("message_id")?,
+        })
     }
 }
 
@@ -85,7 +88,9 @@ impl FromRow<'_, PgRow> for WorkRow {
             attempts: row.try_get("attempts")?,
             failures: row.try_get("failures")?,
             error: row.try_get::<LossyText, _>("error")?.into(),
-            failure_reason: row.try_get::<Option<i32>, _>("failure_reason")?.map(FailureReason::from_i32),
+            failure_reason: row
+                .try_get::<Option<i32>, _>("failure_reason")?
+                .map(FailureReason::from_i32),
             instance_id: row.try_get("instance_id")?,
             lease_expiry: row.try_get("lease_expiry")?,
             scheduled_for: row.try_get("scheduled_for")?,

@@ -12,7 +12,9 @@ use crate::support::template::upgrade;
 /// The script that upgrades the service, and gives the operator the grants for the new era.
 async fn deploy(from: Era, to: Era) -> String {
     let upgraded = TestDatabase::new(to).await;
-    let grants = operator::print(upgraded.cluster(), upgraded.name(), "").expect_status(0).stdout;
+    let grants = operator::print(upgraded.cluster(), upgraded.name(), "")
+        .expect_status(0)
+        .stdout;
     let upgrade = upgrade(from.shape(), to.shape());
     // If the deploy deadlocks with a chunk, the chunk is the one that gives way.
     let patience = "SET lock_timeout = '60s'; SET deadlock_timeout = '60s'";
@@ -38,11 +40,16 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let deploy = deploy(Era::C, Era::D).await;
     fill(&db, 50).await;
     for _ in 0..30 {
-        db.insert(DeadLetter::inbox().message_type("Bulk.Placed")).await;
+        db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
+            .await;
     }
     let operation = plan(&db);
     let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
-    while db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL").await < 20 {
+    while db
+        .scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL")
+        .await
+        < 20
+    {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
@@ -81,7 +88,9 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 50).await;
     // One operation, whose items were requeued in two ways.
-    program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
+    program(&db, &["operation", "undo", &operation, "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(state(&db).await, (0, 0));
 }
 
@@ -90,13 +99,24 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
     let db = TestDatabase::new(Era::C).await;
     fill(&db, 40).await;
     let operation = plan(&db);
-    db.execute("ALTER TABLE wh_outbox RENAME COLUMN event_data TO payload").await;
+    db.execute("ALTER TABLE wh_outbox RENAME COLUMN event_data TO payload")
+        .await;
     let stopped = resume(&db, &operation).run().expect_status(7);
-    assert!(stopped.stderr.contains("operation resume"), "{}", stopped.stderr);
+    assert!(
+        stopped.stderr.contains("operation resume"),
+        "{}",
+        stopped.stderr
+    );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
-    db.execute("ALTER TABLE wh_outbox RENAME COLUMN payload TO event_data").await;
-    assert_eq!(totals(&resume(&db, &operation).run().expect_status(0)), [40, 40, 0, 0, 0]);
+    db.execute("ALTER TABLE wh_outbox RENAME COLUMN payload TO event_data")
+        .await;
+    assert_eq!(
+        totals(&resume(&db, &operation).run().expect_status(0)),
+        [40, 40, 0, 0, 0]
+    );
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 40).await;
-    program(&db, &["operation", "cancel", &operation]).run().expect_status(6);
+    program(&db, &["operation", "cancel", &operation])
+        .run()
+        .expect_status(6);
 }

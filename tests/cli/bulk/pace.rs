@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, fill, lines_with, plan, program, record_is_whole, replay, state, summary, totals};
+use super::{
+    OVERRIDES, fill, lines_with, plan, program, record_is_whole, replay, state, summary, totals,
+};
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
@@ -37,7 +39,11 @@ fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
 }
 
 /// Runs a worker alongside whizbang. Returns whizbang's output and what the worker ran.
-async fn work(db: &TestDatabase, mut run: Running, mut step: impl FnMut(usize) -> Step) -> (Output, usize) {
+async fn work(
+    db: &TestDatabase,
+    mut run: Running,
+    mut step: impl FnMut(usize) -> Step,
+) -> (Output, usize) {
     let mut worker = Worker::start(db).await;
     let mut ran = 0;
     while run.is_running() {
@@ -53,22 +59,46 @@ async fn work(db: &TestDatabase, mut run: Running, mut step: impl FnMut(usize) -
 
 async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     fill(&db, 60).await;
-    let words =
-        ["--yes", "--chunk", "7", "--canary", "12", "--canary-wait", "30s", "--stop-on-refailure", "20%"];
-    let fails_a_third =
-        |nth| if nth % 3 == 0 { Step::Failed("the fix is not there".to_owned()) } else { Step::Done };
+    let words = [
+        "--yes",
+        "--chunk",
+        "7",
+        "--canary",
+        "12",
+        "--canary-wait",
+        "30s",
+        "--stop-on-refailure",
+        "20%",
+    ];
+    let fails_a_third = |nth| {
+        if nth % 3 == 0 {
+            Step::Failed("the fix is not there".to_owned())
+        } else {
+            Step::Done
+        }
+    };
     let (output, ran) = work(&db, replay(&db, &words).spawn(), fails_a_third).await;
     let output = output.expect_status(3);
     assert_eq!((totals(&output), ran), ([60, 12, 0, 0, 48], 12));
-    assert!(lines_with(&output.stderr, "--stop-on-refailure").contains("20%"), "{}", output.stderr);
-    let operation = summary(&output)["operation_id"].as_str().unwrap().to_owned();
+    assert!(
+        lines_with(&output.stderr, "--stop-on-refailure").contains("20%"),
+        "{}",
+        output.stderr
+    );
+    let operation = summary(&output)["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let outcomes = outcomes(&db, &operation, &[]);
     assert_eq!(summary(&outcomes)["failing"], 4);
-    assert!(!output.stderr.contains("whizbang undo"), "{}", output.stderr);
+    assert!(
+        !output.stderr.contains("whizbang undo"),
+        "{}",
+        output.stderr
+    );
     // The canary stays with the operation. Resuming implies a fix, which other messages have to prove.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
-    let time_passes =
-        "DELETE FROM wh_service_instances; UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
+    let time_passes = "DELETE FROM wh_service_instances; UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
     db.execute(time_passes).await;
     let (again, _) = work(&db, resume(), |_| Step::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
@@ -81,7 +111,15 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 60).await;
-    let words = ["--yes", "--chunk", "7", "--canary", "12", "--canary-wait", "30s"];
+    let words = [
+        "--yes",
+        "--chunk",
+        "7",
+        "--canary",
+        "12",
+        "--canary-wait",
+        "30s",
+    ];
     let (output, _) = work(&db, replay(&db, &words).spawn(), |_| Step::Done).await;
     let output = output.expect_status(0);
     assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
@@ -92,8 +130,13 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
 async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 30).await;
-    let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"]).run().expect_status(3);
-    assert_eq!((totals(&output), state(&db).await), ([30, 5, 0, 0, 25], (5, 5)));
+    let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
+    assert_eq!(
+        (totals(&output), state(&db).await),
+        ([30, 5, 0, 0, 25], (5, 5))
+    );
     screens.add_text("canary", lines_with(&output.stderr, "canary"));
 }
 
@@ -105,7 +148,9 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
              WHERE stream_id::text LIKE '00000000-0000-4000-8000-00000000001%' ORDER BY stream_id, source_id LIMIT 2)",
     )
     .await;
-    replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"]).run().expect_status(3);
+    replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
     let (streams, rare): (i64, i64) = (
         db.scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox").await,
         db.scalar(
@@ -133,55 +178,111 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
              (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters ORDER BY stream_id, source_id)",
     )
     .await;
-    let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"]).run().expect_status(3);
+    let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
+        .run()
+        .expect_status(3);
     screens.add_text("canary", lines_with(&output.stderr, "canary"));
     assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 30).await;
-    let ids: Vec<String> =
-        db.scalar("SELECT array_agg(dead_letter_id::text ORDER BY source_id) FROM wh_dead_letters").await;
+    let ids: Vec<String> = db
+        .scalar("SELECT array_agg(dead_letter_id::text ORDER BY source_id) FROM wh_dead_letters")
+        .await;
     let ids: Vec<&str> = ids[..15].iter().map(String::as_str).collect();
     for by_id in [true, false] {
         let words = [&["replay", "--plan-only"], &OVERRIDES[..]].concat();
         // Of the others the filter finds those that are still dead.
-        let which = if by_id { &ids[..] } else { &["--type", "Bulk.*", "--status", "pending"] };
-        let planned = program(&db, &[&words[..], which].concat()).run().expect_status(0);
-        let operation = summary(&planned)["operation_id"].as_str().unwrap().to_owned();
+        let which = if by_id {
+            &ids[..]
+        } else {
+            &["--type", "Bulk.*", "--status", "pending"]
+        };
+        let planned = program(&db, &[&words[..], which].concat())
+            .run()
+            .expect_status(0);
+        let operation = summary(&planned)["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned();
         let all = summary(&planned)["matched"].as_u64().unwrap();
         let wait_for_enter = |verb| {
-            let words = ["operation", verb, &operation, "--yes", "--canary", "5", "--canary-wait", "1s"];
+            let words = [
+                "operation",
+                verb,
+                &operation,
+                "--yes",
+                "--canary",
+                "5",
+                "--canary-wait",
+                "1s",
+            ];
             program(&db, &words).run().expect_status(3)
         };
         assert_eq!(totals(&wait_for_enter("apply")), [all, 5, 0, 0, all - 5]);
         // A second canary, made of messages that were not in the first.
         let more = wait_for_enter("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
-        screens.add_text("how to continue", lines_with(&more.stderr, "whizbang operation resume"));
-        program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
+        screens.add_text(
+            "how to continue",
+            lines_with(&more.stderr, "whizbang operation resume"),
+        );
+        program(&db, &["operation", "cancel", &operation])
+            .run()
+            .expect_status(0);
     }
-    program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"]).run().expect_status(2);
+    program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"])
+        .run()
+        .expect_status(2);
 }
 
 async fn all_ids(db: &TestDatabase) -> String {
-    db.scalar("SELECT string_agg(dead_letter_id::text, E'\\n') FROM wh_dead_letters").await
+    db.scalar("SELECT string_agg(dead_letter_id::text, E'\\n') FROM wh_dead_letters")
+        .await
 }
 
 async fn a_canary_holds_back_ids_as_it_does_what_a_filter_finds(db: TestDatabase) {
     fill(&db, 30).await;
-    let replay = program(&db, &["replay", "-", "--yes", "--canary", "5", "--canary-wait", "1s"]);
-    let output = replay.args(OVERRIDES).stdin(all_ids(&db).await).run().expect_status(3);
-    assert_eq!((totals(&output), state(&db).await), ([30, 5, 0, 0, 25], (5, 5)));
+    let replay = program(
+        &db,
+        &[
+            "replay",
+            "-",
+            "--yes",
+            "--canary",
+            "5",
+            "--canary-wait",
+            "1s",
+        ],
+    );
+    let output = replay
+        .args(OVERRIDES)
+        .stdin(all_ids(&db).await)
+        .run()
+        .expect_status(3);
+    assert_eq!(
+        (totals(&output), state(&db).await),
+        ([30, 5, 0, 0, 25], (5, 5))
+    );
 }
 
 async fn a_rate_is_kept(db: TestDatabase) {
     fill(&db, 30).await;
     let begun = Instant::now();
-    replay(&db, &["--yes", "--rate", "10/s"]).run().expect_status(0);
-    assert!(begun.elapsed() >= Duration::from_secs(2), "{:?}", begun.elapsed());
+    replay(&db, &["--yes", "--rate", "10/s"])
+        .run()
+        .expect_status(0);
+    assert!(
+        begun.elapsed() >= Duration::from_secs(2),
+        "{:?}",
+        begun.elapsed()
+    );
     assert_eq!(state(&db).await, (30, 30));
 }
 
@@ -220,7 +321,19 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     )
     .await;
     let apply = |operation: &str, most: &str| {
-        program(&db, &["operation", "apply", operation, "--yes", "--chunk", "5", "--max-drift", most])
+        program(
+            &db,
+            &[
+                "operation",
+                "apply",
+                operation,
+                "--yes",
+                "--chunk",
+                "5",
+                "--max-drift",
+                most,
+            ],
+        )
     };
     let stopped = apply(&operation, "5%").run().expect_status(3);
     assert!(stopped.stderr.contains("--max-drift"), "{}", stopped.stderr);
@@ -243,7 +356,16 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
         Whizbang::new(&db)
             .without_env("WHIZBANG_DATABASE_URL")
             .config(&config)
-            .args(["--profile", "live", "replay", "--max-items", "2000", "--reason", "r", "--yes"])
+            .args([
+                "--profile",
+                "live",
+                "replay",
+                "--max-items",
+                "2000",
+                "--reason",
+                "r",
+                "--yes",
+            ])
             .args(args.iter().copied())
             .stdin(ids.clone())
             .run()
@@ -252,10 +374,22 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
         let refused = run(selection).expect_status(2);
         assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
     db.execute("DELETE FROM whizbang_operator.policy").await;
-    run(&["--all", "--canary", "3", "--canary-wait", "1s", "--allow-out-of-order", "--allow-lossy"])
-        .expect_status(3);
+    run(&[
+        "--all",
+        "--canary",
+        "3",
+        "--canary-wait",
+        "1s",
+        "--allow-out-of-order",
+        "--allow-lossy",
+    ])
+    .expect_status(3);
     assert_eq!(state(&db).await, (3, 3));
 }
 
@@ -265,31 +399,49 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     let linked = db.era() == Era::EPlus;
     let count = if linked { 6 } else { 7 };
     if !linked {
-        db.insert(DeadLetter::inbox().message_type("Bulk.Placed")).await;
+        db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
+            .await;
     }
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     assert_eq!(totals(&done)[1], count);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let mut worker = Worker::start(&db).await;
-    let ids: Vec<Uuid> = db.scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox").await;
+    let ids: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox")
+        .await;
     for (nth, id) in ids.iter().enumerate() {
         match nth {
             0 => {
-                worker.dead_letter(WorkTable::Outbox, *id, Some("System.IO.IOException: again")).await;
+                worker
+                    .dead_letter(WorkTable::Outbox, *id, Some("System.IO.IOException: again"))
+                    .await;
             }
-            1 => worker.fail(WorkTable::Outbox, *id, "System.IO.IOException: not yet").await,
-            2 => db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'")).await,
-            3 => {
-                db.execute(&format!("UPDATE wh_outbox SET processed_at = now() WHERE message_id = '{id}'"))
+            1 => {
+                worker
+                    .fail(WorkTable::Outbox, *id, "System.IO.IOException: not yet")
                     .await
             }
+            2 => {
+                db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
+                    .await
+            }
+            3 => {
+                db.execute(&format!(
+                    "UPDATE wh_outbox SET processed_at = now() WHERE message_id = '{id}'"
+                ))
+                .await
+            }
             4 if linked => {
-                db.execute(&format!("SELECT complete_outbox_published(ARRAY['{id}'::uuid])")).await;
+                db.execute(&format!(
+                    "SELECT complete_outbox_published(ARRAY['{id}'::uuid])"
+                ))
+                .await;
             }
             4 => {
                 let event = crate::support::row::Row::stored_event(Uuid::now_v7(), 1).id(*id);
                 db.insert(event).await;
-                db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'")).await;
+                db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
+                    .await;
             }
             _ => {}
         }
@@ -306,7 +458,11 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     let told: Vec<(&str, Option<&str>, u64)> = data
         .iter()
         .map(|row| {
-            (row["outcome"].as_str().unwrap(), row["evidence"].as_str(), row["count"].as_u64().unwrap())
+            (
+                row["outcome"].as_str().unwrap(),
+                row["evidence"].as_str(),
+                row["count"].as_u64().unwrap(),
+            )
         })
         .collect();
     let mut expected = vec![
@@ -327,19 +483,36 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     }
     assert_eq!(data[0]["error"], "System.IO.IOException: again");
     assert_ne!(data[0]["dead_letter_id"], Value::Null);
-    assert_eq!(show(&["--each"]).json()["data"].as_array().unwrap().len(), usize::try_from(count).unwrap());
+    assert_eq!(
+        show(&["--each"]).json()["data"].as_array().unwrap().len(),
+        usize::try_from(count).unwrap()
+    );
     // After a second replay the message is waiting again, with another incarnation in between.
     let letter = data[0]["dead_letter_id"].as_str().unwrap();
     program(
         &db,
-        &["replay", letter, "--again", "--allow-out-of-order", "--allow-lossy", "--assume-own", "--yes"],
+        &[
+            "replay",
+            letter,
+            "--again",
+            "--allow-out-of-order",
+            "--allow-lossy",
+            "--assume-own",
+            "--yes",
+        ],
     )
     .run()
     .expect_status(0);
     let again = show(&["--each"]);
     let rows = again.json()["data"].as_array().unwrap().clone();
-    let first = rows.iter().find(|row| row["message_id"] == *ids[0].to_string()).unwrap();
-    assert_eq!((first["outcome"].as_str(), first["incarnations"].as_u64()), (Some("waiting"), Some(1)));
+    let first = rows
+        .iter()
+        .find(|row| row["message_id"] == *ids[0].to_string())
+        .unwrap();
+    assert_eq!(
+        (first["outcome"].as_str(), first["incarnations"].as_u64()),
+        (Some("waiting"), Some(1))
+    );
 }
 
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
@@ -348,30 +521,59 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let told = |verb: &str, status: i32| {
-        Whizbang::new(&db).args(["operation", verb, &operation]).run().expect_status(status).stderr
+        Whizbang::new(&db)
+            .args(["operation", verb, &operation])
+            .run()
+            .expect_status(status)
+            .stderr
     };
     screens.add_text("show while they wait", told("show", 0));
     let mut worker = Worker::start(&db).await;
     let mut kept = None;
-    let handle = |id| if *kept.get_or_insert(id) == id { Step::Kept } else { Step::Done };
+    let handle = |id| {
+        if *kept.get_or_insert(id) == id {
+            Step::Kept
+        } else {
+            Step::Done
+        }
+    };
     worker.round(WorkTable::Outbox, handle).await;
     let again = Some("System.IO.IOException: the disk is full");
-    let letter = worker.dead_letter(WorkTable::Outbox, kept.unwrap(), again).await.unwrap();
+    let letter = worker
+        .dead_letter(WorkTable::Outbox, kept.unwrap(), again)
+        .await
+        .unwrap();
     for (verb, status) in [("show", 0), ("watch", 3)] {
         let told = told(verb, status);
         screens.add_text(verb, &told);
-        assert!(told.contains(&format!("whizbang dlq show {letter}")), "{verb}: {told}");
+        assert!(
+            told.contains(&format!("whizbang dlq show {letter}")),
+            "{verb}: {told}"
+        );
     }
 }
 
 async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase) {
     fill(&db, 9).await;
     let operation = plan(&db);
-    let watch = Whizbang::new(&db).args(["operation", "watch", &operation, "--every", "20ms", "-o", "json"]);
+    let watch = Whizbang::new(&db).args([
+        "operation",
+        "watch",
+        &operation,
+        "--every",
+        "20ms",
+        "-o",
+        "json",
+    ]);
     let short = Whizbang::new(&db).args(["operation", "watch", &operation, "--timeout", "300ms"]);
     short.run().expect_status(10);
     let watching = watch.spawn();
-    program(&db, &["operation", "apply", &operation, "--yes"]).run().expect_status(0);
+    program(&db, &["operation", "apply", &operation, "--yes"])
+        .run()
+        .expect_status(0);
     let (output, ran) = work(&db, watching, |_| Step::Done).await;
-    assert_eq!((ran, summary(&output.expect_status(0))["settled"].as_u64()), (9, Some(9)));
+    assert_eq!(
+        (ran, summary(&output.expect_status(0))["settled"].as_u64()),
+        (9, Some(9))
+    );
 }

@@ -35,17 +35,33 @@ async fn one(db: &TestDatabase) -> (Uuid, Uuid) {
 
 fn server_refused(output: &crate::support::command::Output) -> u64 {
     let json = output.json();
-    let refused: Vec<&Value> =
-        json["data"].as_array().unwrap().iter().filter(|row| row["code"] == "server-refused").collect();
+    let refused: Vec<&Value> = json["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|row| row["code"] == "server-refused")
+        .collect();
     assert_eq!(refused.len(), 1, "{json}");
-    assert!(refused[0]["message"].as_str().unwrap().contains("not this one"), "{json}");
+    assert!(
+        refused[0]["message"]
+            .as_str()
+            .unwrap()
+            .contains("not this one"),
+        "{json}"
+    );
     refused[0]["count"].as_u64().unwrap()
 }
 
 async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     fill(&db, 12).await;
     let (letter, _) = one(&db).await;
-    refuse(&db, "UPDATE", "wh_dead_letters", &format!("OLD.dead_letter_id = '{letter}'")).await;
+    refuse(
+        &db,
+        "UPDATE",
+        "wh_dead_letters",
+        &format!("OLD.dead_letter_id = '{letter}'"),
+    )
+    .await;
     let decisions: [&[&str]; 4] = [
         &["hold"],
         &["unhold", "--assume-own"],
@@ -53,7 +69,12 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
         &["give-up"],
     ];
     for verb in decisions {
-        let words = [&["dlq"], verb, &["--type", "Bulk.*", "--yes", "--chunk", "5"]].concat();
+        let words = [
+            &["dlq"],
+            verb,
+            &["--type", "Bulk.*", "--yes", "--chunk", "5"],
+        ]
+        .concat();
         let done = program(&db, &words).run();
         if verb[0] == "unhold" {
             // It was never held, so `unhold` ignores it.
@@ -64,22 +85,46 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
             assert_eq!(server_refused(&done), 1, "{verb:?}");
         }
     }
-    let left: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 4").await;
+    let left: i64 = db
+        .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 4")
+        .await;
     assert_eq!(left, 1);
-    crate::support::command::Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    crate::support::command::Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDatabase) {
     fill(&db, 15).await;
     let (_, message) = one(&db).await;
-    refuse(&db, "INSERT", "wh_outbox", &format!("NEW.message_id = '{message}'")).await;
+    refuse(
+        &db,
+        "INSERT",
+        "wh_outbox",
+        &format!("NEW.message_id = '{message}'"),
+    )
+    .await;
     // A dry run makes the change and rolls it back, so it sees the refusal too.
     let dry = replay(&db, &["--dry-run"]).run().expect_status(0).json();
     assert_eq!(dry["summary"]["ready"], 14, "{dry}");
-    let objection = dry["data"].as_array().unwrap().iter().find(|line| line["by"] == "objection").unwrap();
-    assert!(objection["value"].as_str().unwrap().starts_with("server-refused: ") && objection["count"] == 1);
+    let objection = dry["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|line| line["by"] == "objection")
+        .unwrap();
+    assert!(
+        objection["value"]
+            .as_str()
+            .unwrap()
+            .starts_with("server-refused: ")
+            && objection["count"] == 1
+    );
     assert_eq!(state(&db).await, (0, 0));
-    let done = replay(&db, &["--yes", "--chunk", "5"]).run().expect_status(3);
+    let done = replay(&db, &["--yes", "--chunk", "5"])
+        .run()
+        .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
@@ -87,7 +132,11 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     db.execute("DROP TRIGGER refuse ON wh_outbox").await;
     let rest = program(
         &db,
-        &[&["replay", "--type", "Bulk.*", "--status", "pending", "--yes"], &OVERRIDES[..]].concat(),
+        &[
+            &["replay", "--type", "Bulk.*", "--status", "pending", "--yes"],
+            &OVERRIDES[..],
+        ]
+        .concat(),
     );
     assert_eq!(totals(&rest.run().expect_status(0)), [1, 1, 0, 0, 0]);
 }
@@ -95,12 +144,22 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
 async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
     fill(&db, 15).await;
     let (letter, _) = one(&db).await;
-    refuse(&db, "UPDATE", "wh_dead_letters", &format!("OLD.dead_letter_id = '{letter}'")).await;
-    let done = replay(&db, &["--yes", "--chunk", "5"]).run().expect_status(3);
+    refuse(
+        &db,
+        "UPDATE",
+        "wh_dead_letters",
+        &format!("OLD.dead_letter_id = '{letter}'"),
+    )
+    .await;
+    let done = replay(&db, &["--yes", "--chunk", "5"])
+        .run()
+        .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
     record_is_whole(&db, 15).await;
-    let befores: i64 = db.scalar("SELECT count(before) FROM whizbang_operator.items").await;
+    let befores: i64 = db
+        .scalar("SELECT count(before) FROM whizbang_operator.items")
+        .await;
     assert_eq!(befores, 14, "of what was changed, and nothing else");
 }

@@ -15,10 +15,15 @@ on_every_era!(
 );
 
 async fn planned(db: &TestDatabase) -> String {
-    let planned = replay(db, &["--plan-only", "--reserve"]).run().expect_status(0);
+    let planned = replay(db, &["--plan-only", "--reserve"])
+        .run()
+        .expect_status(0);
     let not_held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
     assert_eq!(db.scalar::<i64>(not_held).await, 0);
-    summary(&planned)["operation_id"].as_str().unwrap().to_owned()
+    summary(&planned)["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned()
 }
 
 async fn letters(db: &TestDatabase) -> String {
@@ -30,11 +35,15 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
     fill(&db, 40).await;
     let operation = planned(&db).await;
     let mut worker = Worker::start(&db).await;
-    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
+    db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
+        .await;
     assert!(worker.recover_due(100).await.is_empty());
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
     let done = resume(&db, &operation).run().expect_status(0);
-    assert_eq!((totals(&done), state(&db).await), ([40, 40, 0, 0, 0], (40, 40)));
+    assert_eq!(
+        (totals(&done), state(&db).await),
+        ([40, 40, 0, 0, 0], (40, 40))
+    );
     record_is_whole(&db, 40).await;
     // The record has them as they were before.
     let before: i64 = db
@@ -52,7 +61,9 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
     let before = letters(&db).await;
     let operation = planned(&db).await;
     assert_ne!(letters(&db).await, before);
-    program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
+    program(&db, &["operation", "cancel", &operation])
+        .run()
+        .expect_status(0);
     assert_eq!(letters(&db).await, before);
     record_is_whole(&db, 40).await;
 }
@@ -60,25 +71,53 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
 async fn a_later_decision_is_kept(db: TestDatabase) {
     fill(&db, 4).await;
     let operation = planned(&db).await;
-    let other: uuid::Uuid =
-        db.scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 1").await;
-    program(&db, &["dlq", "give-up", &other.to_string(), "--yes"]).run().expect_status(0);
-    program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
-    let given_up: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4").await;
-    let pending: i64 = db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 0").await;
+    let other: uuid::Uuid = db
+        .scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
+        .await;
+    program(&db, &["dlq", "give-up", &other.to_string(), "--yes"])
+        .run()
+        .expect_status(0);
+    program(&db, &["operation", "cancel", &operation])
+        .run()
+        .expect_status(0);
+    let given_up: i64 = db
+        .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4")
+        .await;
+    let pending: i64 = db
+        .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 0")
+        .await;
     assert_eq!((given_up, pending), (1, 3));
-    program(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"]).run().expect_status(2);
+    program(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"])
+        .run()
+        .expect_status(2);
 }
 
 async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     fill(&db, 3).await;
-    db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'").await;
+    db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'")
+        .await;
     let operation = planned(&db).await;
-    let ids: Vec<uuid::Uuid> =
-        db.scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters").await;
-    program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"]).run().expect_status(0);
-    program(&db, &["dlq", "note", &ids[1].to_string(), "seen by finance", "--yes"]).run().expect_status(0);
-    program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
+    let ids: Vec<uuid::Uuid> = db
+        .scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters")
+        .await;
+    program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"])
+        .run()
+        .expect_status(0);
+    program(
+        &db,
+        &[
+            "dlq",
+            "note",
+            &ids[1].to_string(),
+            "seen by finance",
+            "--yes",
+        ],
+    )
+    .run()
+    .expect_status(0);
+    program(&db, &["operation", "cancel", &operation])
+        .run()
+        .expect_status(0);
     let states: String = db
         .scalar(
             "SELECT string_agg(recovery_status || ' ' || operator_disposition || ' '
@@ -86,7 +125,10 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
         )
         .await;
     assert!(states.starts_with("2 2 mine"), "{states}");
-    assert!(states.ends_with(", 0 0 mine + seen by finance, 0 0 mine"), "{states}");
+    assert!(
+        states.ends_with(", 0 0 mine + seen by finance, 0 0 mine"),
+        "{states}"
+    );
 }
 
 async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {

@@ -25,38 +25,92 @@ on_every_era_and_e!(
 async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
     let [message, settled] = [(); 2].map(|()| uuid::Uuid::now_v7());
-    let recovered = |row: Row, at| row.status(3).column("recovered_at", crate::support::row::time(at));
-    db.insert(recovered(outbox().source(message).generation("1.0").at("-3h"), "-2h")).await;
+    let recovered = |row: Row, at| {
+        row.status(3)
+            .column("recovered_at", crate::support::row::time(at))
+    };
+    db.insert(recovered(
+        outbox().source(message).generation("1.0").at("-3h"),
+        "-2h",
+    ))
+    .await;
     let open = db.insert(outbox().source(message).at("-1h")).await;
-    db.insert(recovered(outbox().source(settled).at("-3h"), "-2h")).await;
-    let dry = replay(&db, &["--dry-run", "--max-items", "2"]).run().expect_status(0);
-    assert_eq!(summary(&dry)["matched"], 1, "not even --again replays a recovered one");
-    let words =
-        ["replay", "--type", "Bulk.*", "--allow-out-of-order", "--allow-lossy", "--yes", "--max-items", "1"];
-    assert_eq!(totals(&program(&db, &words).run().expect_status(0)), [1, 1, 0, 0, 0]);
+    db.insert(recovered(outbox().source(settled).at("-3h"), "-2h"))
+        .await;
+    let dry = replay(&db, &["--dry-run", "--max-items", "2"])
+        .run()
+        .expect_status(0);
+    assert_eq!(
+        summary(&dry)["matched"],
+        1,
+        "not even --again replays a recovered one"
+    );
+    let words = [
+        "replay",
+        "--type",
+        "Bulk.*",
+        "--allow-out-of-order",
+        "--allow-lossy",
+        "--yes",
+        "--max-items",
+        "1",
+    ];
+    assert_eq!(
+        totals(&program(&db, &words).run().expect_status(0)),
+        [1, 1, 0, 0, 0]
+    );
     let status: i32 = db
-        .scalar(&format!("SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{open}'"))
+        .scalar(&format!(
+            "SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{open}'"
+        ))
         .await;
     assert!([1, 3].contains(&status), "{status}");
-    assert_eq!(db.scalar::<uuid::Uuid>("SELECT message_id FROM wh_outbox").await, message);
+    assert_eq!(
+        db.scalar::<uuid::Uuid>("SELECT message_id FROM wh_outbox")
+            .await,
+        message
+    );
 }
 
-async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_one(db: TestDatabase) {
+async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_one(
+    db: TestDatabase,
+) {
     for by_id in [false, true] {
         let kind = if by_id { "Ids.Placed" } else { "Filter.Placed" };
         let message = uuid::Uuid::now_v7();
         let letter = || DeadLetter::outbox().message_type(kind).source(message);
-        let settled = letter().status(3).column("recovered_at", crate::support::row::time("-2h"));
+        let settled = letter()
+            .status(3)
+            .column("recovered_at", crate::support::row::time("-2h"));
         db.insert(settled.generation("1.0").at("-3h")).await;
         db.insert(letter().at("-1h")).await;
         let id = message.to_string();
         let list = ["dlq", "list", "--type", kind, "-o", "json"];
         let listed = Whizbang::new(&db).args(list).run().expect_status(0);
-        let signature = listed.json()["data"][0]["signature"].as_str().unwrap().to_owned();
-        let which: &[&str] = if by_id { &[&id] } else { &["--type", kind, "--signature", &signature] };
-        let words =
-            [&["replay", "--again", "--allow-out-of-order", "--allow-lossy", "--yes"], which].concat();
-        assert_eq!(totals(&program(&db, &words).run().expect_status(0)), [1, 1, 0, 0, 0]);
+        let signature = listed.json()["data"][0]["signature"]
+            .as_str()
+            .unwrap()
+            .to_owned();
+        let which: &[&str] = if by_id {
+            &[&id]
+        } else {
+            &["--type", kind, "--signature", &signature]
+        };
+        let words = [
+            &[
+                "replay",
+                "--again",
+                "--allow-out-of-order",
+                "--allow-lossy",
+                "--yes",
+            ],
+            which,
+        ]
+        .concat();
+        assert_eq!(
+            totals(&program(&db, &words).run().expect_status(0)),
+            [1, 1, 0, 0, 0]
+        );
         let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
         assert_eq!(db.scalar::<i64>(&back).await, 1);
     }
@@ -65,26 +119,47 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
 async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     // Over a network, the number of statements determines the cost.
     let statements = |words: &[&str]| -> Vec<String> {
-        let output =
-            Whizbang::new(&db).args(words.iter().copied()).args(["--reason", "r", "--yes", "-vv"]).run();
+        let output = Whizbang::new(&db)
+            .args(words.iter().copied())
+            .args(["--reason", "r", "--yes", "-vv"])
+            .run();
         let told = output.expect_status(0).stderr;
-        told.lines().filter(|line| line.contains("elapsed=")).map(str::to_owned).collect()
+        told.lines()
+            .filter(|line| line.contains("elapsed="))
+            .map(str::to_owned)
+            .collect()
     };
     db.insert(Row::outbox().message_type("Bulk.Placed")).await;
     let other = db.insert(Row::outbox()).await.to_string();
-    let (by_id, by_filter) = (statements(&["park", &other]), statements(&["park", "--type", "Bulk.*"]));
+    let (by_id, by_filter) = (
+        statements(&["park", &other]),
+        statements(&["park", "--type", "Bulk.*"]),
+    );
     assert!((6..=18).contains(&by_id.len()), "{by_id:#?}");
-    assert!(by_filter.len() <= by_id.len() + 3, "{by_filter:#?} by id {by_id:#?}");
-    let records: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit").await;
+    assert!(
+        by_filter.len() <= by_id.len() + 3,
+        "{by_filter:#?} by id {by_id:#?}"
+    );
+    let records: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.audit")
+        .await;
     assert_eq!(records, 2);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDatabase) {
     for by_id in [false, true] {
         let name = if by_id { "Ids.Placed" } else { "Filter.Placed" };
         // Two are replayed, and two need a flag that confirming a batch does not replace.
-        let letters = [DeadLetter::alone(), DeadLetter::alone(), DeadLetter::outbox(), DeadLetter::outbox()];
+        let letters = [
+            DeadLetter::alone(),
+            DeadLetter::alone(),
+            DeadLetter::outbox(),
+            DeadLetter::outbox(),
+        ];
         let mut ids = Vec::new();
         for letter in letters {
             ids.push(db.insert(letter.message_type(name)).await.to_string());
@@ -95,11 +170,19 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         } else {
             words.extend(["--type", name]);
         }
-        let dry = program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
+        let dry = program(&db, &[&words[..], &["--dry-run"]].concat())
+            .run()
+            .expect_status(0);
         let ready = if by_id { "pending" } else { "ready" };
-        assert_eq!((&summary(&dry)["matched"], &summary(&dry)[ready]), (&json!(4), &json!(2)), "{name}");
+        assert_eq!(
+            (&summary(&dry)["matched"], &summary(&dry)[ready]),
+            (&json!(4), &json!(2)),
+            "{name}"
+        );
         for answer in ["n", "y"] {
-            let program = Whizbang::new(&db).args(words.iter().copied()).args(["--reason", "r"]);
+            let program = Whizbang::new(&db)
+                .args(words.iter().copied())
+                .args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
             terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
             terminal.expect("replay 2 of 4?");
@@ -119,34 +202,67 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
 async fn warnings_are_reported_by_kind(db: TestDatabase) {
     let mut screens = Screens::per_era();
     for count in 1..=3 {
-        let row = DeadLetter::outbox().message_type("Bulk.Placed").at(&format!("-{count}h"));
+        let row = DeadLetter::outbox()
+            .message_type("Bulk.Placed")
+            .at(&format!("-{count}h"));
         db.insert(row.body(json!({"orderId": "4711"}))).await;
     }
     let output = replay(&db, &["--yes"]).run().expect_status(0);
     let warnings = summary(&output)["warnings"].clone();
-    assert!(warnings.as_array().unwrap().iter().any(|kind| kind["count"] == 3), "{warnings}");
+    assert!(
+        warnings
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|kind| kind["count"] == 3),
+        "{warnings}"
+    );
     screens.add_text("warnings", format!("{warnings:#}"));
 }
 
 async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let stream = uuid::Uuid::now_v7();
-    db.insert(Row::outbox().stream(stream).at("-3h").parked()).await;
-    let blocked =
-        db.insert(Row::outbox().stream(stream).at("-2h").message_type("Bulk.Blocked").parked()).await;
+    db.insert(Row::outbox().stream(stream).at("-3h").parked())
+        .await;
+    let blocked = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-2h")
+                .message_type("Bulk.Blocked")
+                .parked(),
+        )
+        .await;
     // The tenant could only come from the dead letter, which has none.
-    let letter = DeadLetter::alone().message_type("Bulk.Lossy").body(json!({"orderId": "4711"}));
+    let letter = DeadLetter::alone()
+        .message_type("Bulk.Lossy")
+        .body(json!({"orderId": "4711"}));
     let lossy = db.insert(letter).await;
     for (verb, kind, id, told) in [
-        (&["unpark"][..], "Bulk.Blocked", blocked, "still blocked by 1 row ahead of it in its stream"),
-        (&["replay", "--allow-lossy"], "Bulk.Lossy", lossy, "its tenant scope is lost"),
+        (
+            &["unpark"][..],
+            "Bulk.Blocked",
+            blocked,
+            "still blocked by 1 row ahead of it in its stream",
+        ),
+        (
+            &["replay", "--allow-lossy"],
+            "Bulk.Lossy",
+            lossy,
+            "its tenant scope is lost",
+        ),
     ] {
         let id = id.to_string();
         for which in [&[id.as_str()][..], &["--type", kind]] {
             let words = [verb, which].concat();
-            let dry = program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
+            let dry = program(&db, &[&words[..], &["--dry-run"]].concat())
+                .run()
+                .expect_status(0);
             assert!(dry.stdout.contains(told), "{words:?}: {}", dry.stdout);
-            let mut terminal =
-                Whizbang::new(&db).args(words.iter().copied()).args(["--reason", "r"]).spawn_on_terminal();
+            let mut terminal = Whizbang::new(&db)
+                .args(words.iter().copied())
+                .args(["--reason", "r"])
+                .spawn_on_terminal();
             terminal.expect(told);
             terminal.expect("1 of 1?");
             terminal.send("n\r");
@@ -159,14 +275,19 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let mut ids = Vec::new();
     for nth in 0..12 {
-        let error =
-            ["System.TimeoutException: order 17 took too long", "System.IO.IOException: full"][nth % 2];
-        let letter =
-            DeadLetter::alone().message_type("Shop.Told.Placed, Shop").error(&format!("{error}\n at X()"));
+        let error = [
+            "System.TimeoutException: order 17 took too long",
+            "System.IO.IOException: full",
+        ][nth % 2];
+        let letter = DeadLetter::alone()
+            .message_type("Shop.Told.Placed, Shop")
+            .error(&format!("{error}\n at X()"));
         ids.push(db.insert(letter).await.to_string());
     }
     let shown = |which: &[&str]| {
-        let program = Whizbang::new(&db).args(["replay", "--dry-run"]).args(which.iter().copied());
+        let program = Whizbang::new(&db)
+            .args(["replay", "--dry-run"])
+            .args(which.iter().copied());
         program.run().expect_status(0).stdout
     };
     screens.add_text("one id", shown(&[&ids[0]]));
@@ -180,16 +301,27 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
     let given_up = db.insert(letter().status(4)).await.to_string();
-    let flags = ["--allow-lossy", "--allow-out-of-order", "--override-disposition"];
-    let shown = Whizbang::new(&db).args(["dlq", "show", &given_up]).run().expect_status(0);
+    let flags = [
+        "--allow-lossy",
+        "--allow-out-of-order",
+        "--override-disposition",
+    ];
+    let shown = Whizbang::new(&db)
+        .args(["dlq", "show", &given_up])
+        .run()
+        .expect_status(0);
     let needed = "--allow-out-of-order --override-disposition";
     assert!(shown.stdout.contains(needed), "{}", shown.stdout);
     let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
-    let dry = program(&db, &[&words[..], &by_status].concat()).run().expect_status(0);
+    let dry = program(&db, &[&words[..], &by_status].concat())
+        .run()
+        .expect_status(0);
     assert!(dry.stderr.contains(needed), "{}", dry.stderr);
     screens.add_text("stderr", &dry.stderr);
-    let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat()).run().expect_status(0);
+    let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);
 }
 
@@ -203,8 +335,12 @@ async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
         ["park", "--attempts", ">=0"],
         ["retry", "--handler", "**"],
     ] {
-        let output = program(&db, &[&words[..], &["--yes"]].concat()).run().expect_status(2);
+        let output = program(&db, &[&words[..], &["--yes"]].concat())
+            .run()
+            .expect_status(2);
         assert!(output.stderr.contains("--all"), "{}", output.stderr);
     }
-    program(&db, &["park", "--type", "*", "--all", "--yes"]).run().expect_status(0);
+    program(&db, &["park", "--type", "*", "--all", "--yes"])
+        .run()
+        .expect_status(0);
 }

@@ -35,9 +35,16 @@ async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     for nth in 0..6 {
         let at = format!("-{}s", 100 - nth);
         let row = Row::outbox().stream(stream).at(&at);
-        let row = if nth == 2 { row.failed("boom").scheduled_in("1h") } else { row };
+        let row = if nth == 2 {
+            row.failed("boom").scheduled_in("1h")
+        } else {
+            row
+        };
         outbox.push(db.insert(row).await);
-        perspective.push(db.insert(Row::perspective_event().stream(stream).at(&at)).await);
+        perspective.push(
+            db.insert(Row::perspective_event().stream(stream).at(&at))
+                .await,
+        );
         if nth < 2 {
             db.insert(Row::inbox().stream(stream).at(&at)).await;
         }
@@ -47,28 +54,50 @@ async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
 }
 
 async fn parked(db: &TestDatabase) -> i64 {
-    let inbox = if db.era() >= Era::D { "wh_inbox_state" } else { "wh_inbox" };
+    let inbox = if db.era() >= Era::D {
+        "wh_inbox_state"
+    } else {
+        "wh_inbox"
+    };
     let tables = ["wh_outbox", inbox, "wh_perspective_events"];
-    let counts =
-        tables.map(|table| format!("(SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity')"));
+    let counts = tables
+        .map(|table| format!("(SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity')"));
     db.scalar(&format!("SELECT {}", counts.join(" + "))).await
 }
 
 async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     let (_, outbox, perspective) = fill(&db).await;
     let (head, work) = (outbox[2].to_string(), perspective[4].to_string());
-    let words = ["promote", &head, &work, "--with-followers", "--generation", "g"];
-    let plan = program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
+    let words = [
+        "promote",
+        &head,
+        &work,
+        "--with-followers",
+        "--generation",
+        "g",
+    ];
+    let plan = program(&db, &[&words[..], &["--dry-run"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!(summary(&plan)["matched"], 6);
-    let done = program(&db, &[&words[..], &["--yes", "--chunk", "3"]].concat()).run().expect_status(0);
+    let done = program(&db, &[&words[..], &["--yes", "--chunk", "3"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!(totals(&done), [6, 6, 0, 0, 0]);
-    let dead: Vec<Uuid> = db.scalar("SELECT array_agg(source_id) FROM wh_dead_letters").await;
+    let dead: Vec<Uuid> = db
+        .scalar("SELECT array_agg(source_id) FROM wh_dead_letters")
+        .await;
     let mut expected = [&outbox[2..], &perspective[4..]].concat();
     let mut dead = dead;
     expected.sort_unstable();
     dead.sort_unstable();
     assert_eq!(dead, expected);
-    program(&db, &["promote", "--with-followers", "--type", "X", "--yes"]).run().expect_status(2);
+    program(
+        &db,
+        &["promote", "--with-followers", "--type", "X", "--yes"],
+    )
+    .run()
+    .expect_status(2);
 }
 
 /// Collects the outbox rows that a worker claims during a slow, row-by-row change.
@@ -90,37 +119,65 @@ async fn nothing_behind_a_head_runs_while_its_tail_is_promoted(db: TestDatabase)
     let words = ["promote", &head, "--with-followers", "--generation", "g"];
     let (done, claimed) = claimed_during(&db, &words, "").await;
     assert_eq!(totals(&done), [4, 4, 0, 0, 0]);
-    assert!(!claimed.iter().any(|id| outbox[2..].contains(id)), "{claimed:?}");
+    assert!(
+        !claimed.iter().any(|id| outbox[2..].contains(id)),
+        "{claimed:?}"
+    );
 }
 
 async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
-    db.execute("DELETE FROM wh_inbox; DELETE FROM wh_perspective_events").await;
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id IN ('{}', '{}')", outbox[0], outbox[1]))
+    db.execute("DELETE FROM wh_inbox; DELETE FROM wh_perspective_events")
         .await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id IN ('{}', '{}')",
+        outbox[0], outbox[1]
+    ))
+    .await;
     let stream = stream.to_string();
     let ids: Vec<String> = outbox[2..].iter().map(Uuid::to_string).collect();
     for words in [&["promote", "--stream", &stream][..], &["promote", "-"]] {
-        let stdin = if words.len() == 2 { ids.join("\n") } else { String::new() };
+        let stdin = if words.len() == 2 {
+            ids.join("\n")
+        } else {
+            String::new()
+        };
         let words = [words, &["--generation", "g"]].concat();
         let (done, claimed) = claimed_during(&db, &words, &stdin).await;
         assert_eq!(totals(&done), [4, 4, 0, 0, 0], "{words:?}");
-        assert!(!claimed.iter().any(|id| outbox.contains(id)), "{words:?}: {claimed:?}");
+        assert!(
+            !claimed.iter().any(|id| outbox.contains(id)),
+            "{words:?}: {claimed:?}"
+        );
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
-        program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
+        program(&db, &["operation", "undo", &operation, "--yes"])
+            .run()
+            .expect_status(0);
     }
 }
 
 async fn nothing_behind_a_head_runs_while_its_promote_is_taken_back(db: TestDatabase) {
     let (_, outbox, _) = fill(&db).await;
-    let words = ["promote", &outbox[2].to_string(), "--with-followers", "--generation", "g", "--yes"];
+    let words = [
+        "promote",
+        &outbox[2].to_string(),
+        "--with-followers",
+        "--generation",
+        "g",
+        "--yes",
+    ];
     let done = program(&db, &words).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
     assert_eq!(totals(&undone), [4, 4, 0, 0, 0]);
     // Its head waits for its next try, as before.
-    assert!(!claimed.iter().any(|id| outbox[2..].contains(id)), "{claimed:?}");
-    let again = program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(6);
+    assert!(
+        !claimed.iter().any(|id| outbox[2..].contains(id)),
+        "{claimed:?}"
+    );
+    let again = program(&db, &["operation", "undo", &operation, "--yes"])
+        .run()
+        .expect_status(6);
     assert!(again.stdout.contains("already-undone"), "{}", again.stdout);
 }
 
@@ -129,14 +186,18 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     let mut messages = Vec::new();
     for _ in 0..5 {
         let message = Uuid::now_v7();
-        db.insert(DeadLetter::outbox().stream(stream).source(message)).await;
+        db.insert(DeadLetter::outbox().stream(stream).source(message))
+            .await;
         messages.push(message);
     }
     let backwards: Vec<String> = messages.iter().rev().map(Uuid::to_string).collect();
     let words = [&["replay", "-"], &OVERRIDES[..]].concat();
     let (done, claimed) = claimed_during(&db, &words, &backwards.join("\n")).await;
     assert_eq!(totals(&done), [5, 5, 0, 0, 0]);
-    assert!(claimed.len() > 1 && claimed.is_sorted(), "{claimed:?} of {messages:?}");
+    assert!(
+        claimed.len() > 1 && claimed.is_sorted(),
+        "{claimed:?} of {messages:?}"
+    );
 }
 
 async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDatabase) {
@@ -146,13 +207,19 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         let envelope = json!({"event_id": event, "perspective_name": PERSPECTIVE});
         // Such ids say nothing of the order.
         let id = Uuid::from_u128(u128::from(version.unsigned_abs() * 5 % 8) << 64 | 1);
-        let work = DeadLetter::perspective().stream(stream).source(id).column("envelope", envelope);
+        let work = DeadLetter::perspective()
+            .stream(stream)
+            .source(id)
+            .column("envelope", envelope);
         db.insert(work).await;
     }
     let ids: String = db
         .scalar("SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) FROM wh_dead_letters")
         .await;
-    for words in [&["replay", "--table", "perspective", "--all"][..], &["replay", "-"]] {
+    for words in [
+        &["replay", "--table", "perspective", "--all"][..],
+        &["replay", "-"],
+    ] {
         let words = [words, &OVERRIDES, &["--yes", "--chunk", "1"]].concat();
         let done = program(&db, &words).stdin(&*ids).run().expect_status(0);
         assert_eq!(totals(&done), [8, 8, 0, 0, 0]);
@@ -163,17 +230,31 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
                  JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id WHERE i.operation_id = '{operation}'"
             ))
             .await;
-        assert!(events.len() == 8 && events.is_sorted(), "{words:?}: {events:?}");
-        program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
+        assert!(
+            events.len() == 8 && events.is_sorted(),
+            "{words:?}: {events:?}"
+        );
+        program(&db, &["operation", "undo", &operation, "--yes"])
+            .run()
+            .expect_status(0);
     }
 }
 
 async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
-    let before: String =
-        db.scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w").await;
+    let before: String = db
+        .scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w")
+        .await;
     let id = stream.to_string();
-    let park = ["stream", "park", &id, "--accept-deletion", "--yes", "--chunk", "4"];
+    let park = [
+        "stream",
+        "park",
+        &id,
+        "--accept-deletion",
+        "--yes",
+        "--chunk",
+        "4",
+    ];
     let done = program(&db, &park).run().expect_status(0);
     assert_eq!((totals(&done), parked(&db).await), ([14, 14, 0, 0, 0], 14));
     // What arrives later joins with a second park; one unpark frees both.
@@ -181,42 +262,78 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     // The first rows were parked already.
     let message = outbox[0].to_string();
     let again = ["stream", "park", &message, "--accept-deletion", "--yes"];
-    assert_eq!(totals(&program(&db, &again).run().expect_status(0)), [1, 1, 0, 0, 0]);
-    let freed = program(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"]).run().expect_status(0);
+    assert_eq!(
+        totals(&program(&db, &again).run().expect_status(0)),
+        [1, 1, 0, 0, 0]
+    );
+    let freed = program(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"])
+        .run()
+        .expect_status(0);
     assert_eq!((totals(&freed), parked(&db).await), ([15, 15, 0, 0, 0], 0));
-    let nothing = program(&db, &["stream", "unpark", &id, "--yes"]).run().expect_status(0);
+    let nothing = program(&db, &["stream", "unpark", &id, "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(totals(&nothing)[0], 0);
     db.execute("DELETE FROM wh_outbox WHERE message_id = (SELECT message_id FROM wh_outbox ORDER BY created_at DESC LIMIT 1)")
         .await;
-    let after: String =
-        db.scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w").await;
+    let after: String = db
+        .scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w")
+        .await;
     assert_eq!(after, before);
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
-    db.execute(&format!("UPDATE wh_outbox SET attempts = 12 WHERE message_id = '{}'", outbox[2])).await;
+    db.execute(&format!(
+        "UPDATE wh_outbox SET attempts = 12 WHERE message_id = '{}'",
+        outbox[2]
+    ))
+    .await;
     let id = stream.to_string();
-    program(&db, &["stream", "quarantine", &id, "--accept-deletion", "--yes"]).run().expect_status(0);
+    program(
+        &db,
+        &["stream", "quarantine", &id, "--accept-deletion", "--yes"],
+    )
+    .run()
+    .expect_status(0);
     let release = ["stream", "release", &id, "--yes"];
-    assert_eq!(totals(&program(&db, &release).run().expect_status(3)), [14, 13, 1, 0, 0]);
-    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat()).run().expect_status(0);
+    assert_eq!(
+        totals(&program(&db, &release).run().expect_status(3)),
+        [14, 13, 1, 0, 0]
+    );
+    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
     // After an undo, the next release can free it again.
     let operation = summary(&rest)["operation_id"].as_str().unwrap().to_owned();
-    program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
+    program(&db, &["operation", "undo", &operation, "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(parked(&db).await, 1);
-    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat()).run().expect_status(0);
+    let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
+        .run()
+        .expect_status(0);
     assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
 }
 
 async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
     let (id, own) = (stream.to_string(), outbox[4].to_string());
-    program(&db, &["park", &own, "--yes"]).run().expect_status(0);
+    program(&db, &["park", &own, "--yes"])
+        .run()
+        .expect_status(0);
     let quarantine = ["stream", "quarantine", &id, "--accept-deletion", "--yes"];
-    assert_eq!(totals(&program(&db, &quarantine).run().expect_status(0)), [13, 13, 0, 0, 0]);
-    let freed = program(&db, &["stream", "release", &id, "--yes"]).run().expect_status(0);
+    assert_eq!(
+        totals(&program(&db, &quarantine).run().expect_status(0)),
+        [13, 13, 0, 0, 0]
+    );
+    let freed = program(&db, &["stream", "release", &id, "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!((totals(&freed), parked(&db).await), ([13, 13, 0, 0, 0], 1));
 }

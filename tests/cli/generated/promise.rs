@@ -14,12 +14,20 @@ type Record = BTreeMap<String, BTreeMap<u32, BTreeSet<String>>>;
 fn fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
     for column in columns.iter().filter(|column| !column.drawn) {
         found.insert(format!("{prefix}{}", column.key));
-        fields(&format!("{prefix}{}[].", column.key), &column.nested_columns(), found);
+        fields(
+            &format!("{prefix}{}[].", column.key),
+            &column.nested_columns(),
+            found,
+        );
     }
 }
 
 fn fields_of(kind: &Outline) -> BTreeSet<String> {
-    let mut found = kind.summary.iter().map(|(key, _)| format!("summary.{key}")).collect();
+    let mut found = kind
+        .summary
+        .iter()
+        .map(|(key, _)| format!("summary.{key}"))
+        .collect();
     fields("", &kind.columns, &mut found);
     found
 }
@@ -28,7 +36,12 @@ fn fields_of(kind: &Outline) -> BTreeSet<String> {
 pub fn now() -> Record {
     kinds()
         .into_iter()
-        .map(|kind| (kind.name.to_owned(), BTreeMap::from([(kind.version, fields_of(&kind))])))
+        .map(|kind| {
+            (
+                kind.name.to_owned(),
+                BTreeMap::from([(kind.version, fields_of(&kind))]),
+            )
+        })
         .collect()
 }
 
@@ -43,7 +56,11 @@ pub fn broken(record: &Record, now: &Record) -> Vec<String> {
         if versions.keys().any(|recorded| recorded > version) {
             broken.push(format!("{kind} is back at version {version}"));
         }
-        let gone = versions.get(version).into_iter().flatten().filter(|field| !fields.contains(*field));
+        let gone = versions
+            .get(version)
+            .into_iter()
+            .flatten()
+            .filter(|field| !fields.contains(*field));
         broken.extend(gone.map(|field| format!("{kind} lost {field} within version {version}")));
     }
     broken
@@ -70,7 +87,10 @@ fn no_field_is_removed_without_a_new_version() {
     if bless {
         fs::write(&path, serde_json::to_string_pretty(&record).unwrap() + "\n").unwrap();
     } else {
-        assert!(before == record, "new fields; run `WHIZBANG_BLESS=1 cargo test --test cli generated`");
+        assert!(
+            before == record,
+            "new fields; run `WHIZBANG_BLESS=1 cargo test --test cli generated`"
+        );
     }
 }
 

@@ -6,7 +6,11 @@ use crate::support::screens::Screens;
 /// The verdict on an error text.
 fn verdict(text: &str, more: &[&str]) -> Value {
     let args = ["classify", "--stdin", "-o", "json"];
-    let output = Whizbang::without_database().stdin(text).args(args).args(more.iter().copied()).run();
+    let output = Whizbang::without_database()
+        .stdin(text)
+        .args(args)
+        .args(more.iter().copied())
+        .run();
     rows(&output.expect_status(0))[0]["verdict"].clone()
 }
 
@@ -14,7 +18,10 @@ fn verdict(text: &str, more: &[&str]) -> Value {
 fn a_transient_step_error_is_retried_within_its_deadline() {
     let unavailable = "System.Net.Http.HttpRequestException: 503 (Service Unavailable)";
     assert_eq!(verdict(unavailable, &["--attempts", "2"]), "retry");
-    let late = verdict(unavailable, &["--attempts", "2", "--deadline", "2020-01-01T00:00:00Z"]);
+    let late = verdict(
+        unavailable,
+        &["--attempts", "2", "--deadline", "2020-01-01T00:00:00Z"],
+    );
     assert_ne!(late, "retry");
 }
 
@@ -27,7 +34,10 @@ fn a_business_reject_is_compensated_at_once() {
 #[test]
 fn a_poison_payload_is_quarantined() {
     let wrong = "System.Net.Http.HttpRequestException: 400 (Bad Request)";
-    assert_eq!(verdict(wrong, &["--attempts", "6", "--seen-before", "5"]), "quarantine");
+    assert_eq!(
+        verdict(wrong, &["--attempts", "6", "--seen-before", "5"]),
+        "quarantine"
+    );
 }
 
 #[tokio::test]
@@ -35,7 +45,8 @@ async fn a_partial_completion_is_compensated_by_policy() {
     let (db, id) = paid("PAID").await;
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
     assert_eq!(
-        db.scalar::<String>(&format!("SELECT state FROM checkouts WHERE id = '{id}'")).await,
+        db.scalar::<String>(&format!("SELECT state FROM checkouts WHERE id = '{id}'"))
+            .await,
         "COMPENSATED"
     );
 }
@@ -45,9 +56,15 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
     let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
     let folder = tempfile::tempdir().unwrap();
-    let config = config("settle = \"1ms\"\nrepair = \"compensate\"", &script(folder.path(), "exit 1"));
+    let config = config(
+        "settle = \"1ms\"\nrepair = \"compensate\"",
+        &script(folder.path(), "exit 1"),
+    );
     reconcile(&db, &config, APPLY).expect_status(1);
-    let check = Whizbang::new(&db).config(&config).args(["check", "compensation-failed"]).run();
+    let check = Whizbang::new(&db)
+        .config(&config)
+        .args(["check", "compensation-failed"])
+        .run();
     screens.add(&check.expect_status(2));
 }
 
@@ -55,18 +72,29 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
 async fn a_duplicate_delivery_is_no_second_repair() {
     let (db, id) = paid("PAID").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
-    let program = Whizbang::new(&db).config(&by_policy("compensate")).args(args);
+    let program = Whizbang::new(&db)
+        .config(&by_policy("compensate"))
+        .args(args);
     program.run().expect_status(0);
     program.run().expect_status(6);
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
-    assert_ne!(verdict("Shop.DuplicateMessageException: seen before", &["--attempts", "9"]), "quarantine");
+    assert_ne!(
+        verdict(
+            "Shop.DuplicateMessageException: seen before",
+            &["--attempts", "9"]
+        ),
+        "quarantine"
+    );
 }
 
 #[tokio::test]
 async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
     let (db, id) = paid("WAITING").await;
-    let stuck = Whizbang::new(&db).config(&by_policy("human")).args(["saga", "stuck", "-o", "ids"]).run();
+    let stuck = Whizbang::new(&db)
+        .config(&by_policy("human"))
+        .args(["saga", "stuck", "-o", "ids"])
+        .run();
     assert_eq!(stuck.expect_status(0).stdout.trim(), id);
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["probes"], json!(["payment durable"]));
@@ -76,17 +104,29 @@ async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
 async fn a_lease_skew_is_refused_by_the_version() {
     let (db, id) = paid("PAID").await;
     // Another driver writes while the participants are asked.
-    let moves =
-        "WITH moved AS (SELECT 1) SELECT count(*) > 0 AS durable FROM captures WHERE checkout = $1::uuid";
+    let moves = "WITH moved AS (SELECT 1) SELECT count(*) > 0 AS durable FROM captures WHERE checkout = $1::uuid";
     let config = by_policy("compensate").replace(
         "SELECT count(*) > 0 AS durable, count(*) < 2 AS unique, count(*) AS captures FROM captures WHERE checkout = $1::uuid",
         &format!("{moves} AND pg_sleep(0.6) IS NOT NULL"),
     );
-    let args = ["saga", "compensate", &id, "--reason", "r", "--yes", "-o", "json"];
+    let args = [
+        "saga",
+        "compensate",
+        &id,
+        "--reason",
+        "r",
+        "--yes",
+        "-o",
+        "json",
+    ];
     let program = Whizbang::new(&db).config(&config).args(args);
     let running = program.spawn();
-    db.until("SELECT EXISTS (SELECT FROM whizbang_operator.operations WHERE action = 'compensate')").await;
-    db.execute("UPDATE checkouts SET version = version + 1").await;
+    db.until(
+        "SELECT EXISTS (SELECT FROM whizbang_operator.operations WHERE action = 'compensate')",
+    )
+    .await;
+    db.execute("UPDATE checkouts SET version = version + 1")
+        .await;
     assert_eq!(rows(&running.wait().expect_status(6))[0]["code"], "moved");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
@@ -97,7 +137,10 @@ async fn a_zombie_is_swept() {
     let (db, id) = paid("RUNNING").await;
     checkout(2, "RUNNING").insert(&db).await;
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
-    assert_eq!((rows(&output).len(), &rows(&output)[0]["saga_id"]), (1, &json!(id)));
+    assert_eq!(
+        (rows(&output).len(), &rows(&output)[0]["saga_id"]),
+        (1, &json!(id))
+    );
     screens.add_text("wrong", &rows(&output)[0]["wrong"]);
 }
 
@@ -105,7 +148,10 @@ async fn a_zombie_is_swept() {
 async fn the_timeout_sweeper_leaves_a_saga_its_settle_time() {
     let (db, _) = paid("PAID").await;
     let patient = by_policy("compensate").replace("settle = \"1ms\"", "settle = \"1d\"");
-    assert_eq!(rows(&reconcile(&db, &patient, APPLY).expect_status(0)).len(), 0);
+    assert_eq!(
+        rows(&reconcile(&db, &patient, APPLY).expect_status(0)).len(),
+        0
+    );
 }
 
 #[tokio::test]
@@ -116,14 +162,18 @@ async fn a_probe_of_the_participant_decides_and_not_the_age() {
     let output = reconcile(&db, &doubtful, APPLY).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "human", "{}", output.stdout);
     reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!(db.scalar::<String>("SELECT state FROM checkouts").await, "COMPLETED");
+    assert_eq!(
+        db.scalar::<String>("SELECT state FROM checkouts").await,
+        "COMPLETED"
+    );
 }
 
 #[tokio::test]
 async fn an_orphaned_participant_row_is_left_to_a_person() {
     let (db, _) = paid("COMPLETED").await;
     let orphan = checkout_id(77);
-    db.execute(&format!("INSERT INTO captures VALUES ('{orphan}', 5)")).await;
+    db.execute(&format!("INSERT INTO captures VALUES ('{orphan}', 5)"))
+        .await;
     let invariant = r#"
 [[invariant]]
 name = "captured-without-order"
@@ -131,7 +181,12 @@ saga = "checkout"
 repair = "compensate"
 query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT id FROM checkouts)"
 "#;
-    let output = reconcile(&db, &format!("{}{invariant}", by_policy("compensate")), APPLY).expect_status(0);
+    let output = reconcile(
+        &db,
+        &format!("{}{invariant}", by_policy("compensate")),
+        APPLY,
+    )
+    .expect_status(0);
     let row = &rows(&output)[0];
     assert_eq!(
         (&row["saga_id"], &row["repair"], &row["state"]),
@@ -142,10 +197,24 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
 #[tokio::test]
 async fn a_manual_compensation_is_audited() {
     let (db, id) = paid("ON_HOLD").await;
-    let args = ["saga", "compensate", &id, "--reason", "customer called", "--ticket", "T-1", "--yes"];
-    Whizbang::new(&db).config(&by_policy("human")).args(args).run().expect_status(0);
-    let record: Value =
-        db.scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1").await;
+    let args = [
+        "saga",
+        "compensate",
+        &id,
+        "--reason",
+        "customer called",
+        "--ticket",
+        "T-1",
+        "--yes",
+    ];
+    Whizbang::new(&db)
+        .config(&by_policy("human"))
+        .args(args)
+        .run()
+        .expect_status(0);
+    let record: Value = db
+        .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
+        .await;
     assert_eq!(
         (&record["reason"], &record["parameters"]["saga_id"]),
         (&json!("customer called"), &json!(id))

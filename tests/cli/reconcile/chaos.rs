@@ -27,11 +27,18 @@ async fn all_is_settled(db: &TestDatabase) {
 async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
     let (db, _) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
-    let sql =
-        REFUND.replace("WHERE id = $1::uuid", "FROM (SELECT pg_sleep(0.7)) AS slowly WHERE id = $1::uuid");
-    let slow = config("settle = \"1ms\"\nrepair = \"compensate\"", &format!("sql = \"{sql}\""));
-    let program =
-        Whizbang::new(&db).config(&slow).args(["reconcile", "checkout"]).args(APPLY.iter().copied());
+    let sql = REFUND.replace(
+        "WHERE id = $1::uuid",
+        "FROM (SELECT pg_sleep(0.7)) AS slowly WHERE id = $1::uuid",
+    );
+    let slow = config(
+        "settle = \"1ms\"\nrepair = \"compensate\"",
+        &format!("sql = \"{sql}\""),
+    );
+    let program = Whizbang::new(&db)
+        .config(&slow)
+        .args(["reconcile", "checkout"])
+        .args(APPLY.iter().copied());
     let running = program.spawn();
     let making = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%slowly%' AND pid <> pg_backend_pid())";
     db.until(&format!("SELECT {making}")).await;
@@ -47,9 +54,14 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
 async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     let (db, _) = paid("PAID").await;
     let folder = tempfile::tempdir().unwrap();
-    let config = config("settle = \"1s\"\nrepair = \"compensate\"", &script(folder.path(), "sleep 20"));
-    let program =
-        Whizbang::new(&db).config(&config).args(["reconcile", "checkout"]).args(APPLY.iter().copied());
+    let config = config(
+        "settle = \"1s\"\nrepair = \"compensate\"",
+        &script(folder.path(), "sleep 20"),
+    );
+    let program = Whizbang::new(&db)
+        .config(&config)
+        .args(["reconcile", "checkout"])
+        .args(APPLY.iter().copied());
     let running = program.spawn();
     begun(folder.path()).await;
     running.signal(Signal::SIGKILL);
@@ -86,12 +98,19 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     assert_eq!(rows(&output)[0]["repair_state"], "compensation-failed");
     all_is_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
-    let check = Whizbang::new(&db).config(&by_policy("compensate")).args(["check", "compensation-failed"]);
+    let check = Whizbang::new(&db)
+        .config(&by_policy("compensate"))
+        .args(["check", "compensation-failed"]);
     screens.add(&check.run().expect_status(2));
     // It comes after all; a person has that confirmed.
-    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'").await;
+    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
+        .await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
-    Whizbang::new(&db).config(&by_policy("compensate")).args(args).run().expect_status(0);
+    Whizbang::new(&db)
+        .config(&by_policy("compensate"))
+        .args(args)
+        .run()
+        .expect_status(0);
     check.run().expect_status(0);
 }
 
@@ -101,20 +120,25 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     let (db, id) = paid("PAID").await;
     let message = killed_while_it_holds(&db, &id, &[]).await;
     // It moves again, within a new deadline.
-    db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()").await;
+    db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()")
+        .await;
     let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
     screens.add_text("message", &rows(&proposed)[0]["message"]);
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
     let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
     assert_eq!(db.scalar::<i64>(&back).await, 1);
-    assert_eq!(rows(&reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0)).len(), 0);
+    assert_eq!(
+        rows(&reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0)).len(),
+        0
+    );
 }
 
 #[tokio::test]
 async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() {
     let (db, id) = paid("PAID").await;
     killed_while_it_holds(&db, &id, &[]).await;
-    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'").await;
+    db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
+        .await;
     let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
     assert!(output.stderr.contains("whizbang undo"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);

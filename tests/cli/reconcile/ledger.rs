@@ -6,7 +6,14 @@ use crate::support::screens::Screens;
 fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
     let program = Whizbang::new(db).config(&by_policy("compensate"));
     std::fs::write(program.home().join("captures.csv"), csv).unwrap();
-    let args = ["reconcile", "checkout", "-o", "json", "--ledger", "captures.csv"];
+    let args = [
+        "reconcile",
+        "checkout",
+        "-o",
+        "json",
+        "--ledger",
+        "captures.csv",
+    ];
     program.args(args).args(more.iter().copied()).run()
 }
 
@@ -17,13 +24,26 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     for n in 2..=4 {
         ids.push(captured(&db, n, "COMPLETED").await);
     }
-    let young = checkout(5, "COMPLETED").times("-2m", "-1m").with("amount", "5").insert(&db).await;
+    let young = checkout(5, "COMPLETED")
+        .times("-2m", "-1m")
+        .with("amount", "5")
+        .insert(&db)
+        .await;
     let orphan = checkout_id(99);
     let csv = format!(
         "when,order,total,unit\n1,{},12.5,EUR\n1,{},12.50,EUR\n2,{},12.50,EUR\n1,{},\"12.49\",EUR\n1,{orphan},7,EUR\n",
         ids[0], ids[1], ids[1], ids[2]
     );
-    let columns = ["--key", "order", "--amount", "total", "--currency", "unit", "--as-of", "10m"];
+    let columns = [
+        "--key",
+        "order",
+        "--amount",
+        "total",
+        "--currency",
+        "unit",
+        "--as-of",
+        "10m",
+    ];
     let as_of = crate::support::row::time("-10m");
     let columns = [&columns[..7], &[as_of.as_str()]].concat();
     let output = compared(&db, &csv, &[&columns[..], APPLY].concat()).expect_status(0);
@@ -33,9 +53,25 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         assert_eq!(row["repair"], "human");
         Some(row["wrong"][0].as_str()?.split(':').next()?.to_owned())
     };
-    let told: Vec<Option<String>> = ids.iter().chain([&orphan, &young]).map(|id| wrong(id)).collect();
-    let expected = [None, Some("double"), Some("amount-differs"), Some("missing"), Some("orphan"), None];
-    assert_eq!(told, expected.map(|word| word.map(str::to_owned)), "{}", output.stdout);
+    let told: Vec<Option<String>> = ids
+        .iter()
+        .chain([&orphan, &young])
+        .map(|id| wrong(id))
+        .collect();
+    let expected = [
+        None,
+        Some("double"),
+        Some("amount-differs"),
+        Some("missing"),
+        Some("orphan"),
+        None,
+    ];
+    assert_eq!(
+        told,
+        expected.map(|word| word.map(str::to_owned)),
+        "{}",
+        output.stdout
+    );
     assert_eq!(output.json()["summary"]["not_yet_reported"], 1);
     let findings = "SELECT count(*) FROM whizbang_operator.findings WHERE invariant = 'checkout:ledger' AND state = 'open'";
     assert_eq!(db.scalar::<i64>(findings).await, 4);
@@ -46,24 +82,39 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
     let (db, id) = paid("COMPLETED").await;
     db.execute("UPDATE checkouts SET amount = 1228.98").await;
     let as_of = ["--as-of", "now"];
-    let utf16 = |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
+    let utf16 =
+        |text: &str| -> Vec<u8> { text.encode_utf16().flat_map(u16::to_le_bytes).collect() };
     for text in [
         format!("saga_id,amount,currency\n{id},1228.98,EUR\n").into_bytes(),
         format!("saga_id;amount;currency\r\n{id};1228,98;EUR\r\n").into_bytes(),
         format!("\u{feff}\"Saga ID\";\"Amount\";\"Currency\"\r\n\"{id}\";\"1.228,98\";\"EUR\"\r\n")
             .into_bytes(),
-        utf16(&format!("\u{feff}SAGA_ID\tAMOUNT\tCURRENCY\r\n{{{}}}\t1,228.98\tEUR\r\n", id.to_uppercase())),
-        format!("Captures of January,,\n,,\nsaga_id,amount,currency\n{id},\"1,228.98\",eur\n,,\n\n")
-            .into_bytes(),
+        utf16(&format!(
+            "\u{feff}SAGA_ID\tAMOUNT\tCURRENCY\r\n{{{}}}\t1,228.98\tEUR\r\n",
+            id.to_uppercase()
+        )),
+        format!(
+            "Captures of January,,\n,,\nsaga_id,amount,currency\n{id},\"1,228.98\",eur\n,,\n\n"
+        )
+        .into_bytes(),
         format!("saga_id;amount;currency\n{id};1.200;EUR\n{id};28,98;EUR\n").into_bytes(),
     ] {
         let output = compared(&db, &text, &as_of).expect_status(0);
-        assert_eq!(rows(&output).len(), 0, "{}\n{}", String::from_utf8_lossy(&text), output.stdout);
+        assert_eq!(
+            rows(&output).len(),
+            0,
+            "{}\n{}",
+            String::from_utf8_lossy(&text),
+            output.stdout
+        );
     }
     let other = format!("saga_id,amount,currency\n{id},1228.98,JPY\n");
     let output = compared(&db, &other, &as_of).expect_status(0);
     assert!(
-        rows(&output)[0]["wrong"][0].as_str().unwrap().starts_with("amount-differs"),
+        rows(&output)[0]["wrong"][0]
+            .as_str()
+            .unwrap()
+            .starts_with("amount-differs"),
         "{}",
         output.stdout
     );

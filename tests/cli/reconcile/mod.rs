@@ -14,11 +14,18 @@ mod ledger;
 
 /// The policy compensates, at once after the deadline.
 fn by_policy(policy: &str) -> String {
-    config(&format!("settle = \"1ms\"\nrepair = \"{policy}\""), &format!("sql = \"{REFUND}\""))
+    config(
+        &format!("settle = \"1ms\"\nrepair = \"{policy}\""),
+        &format!("sql = \"{REFUND}\""),
+    )
 }
 
 fn reconcile(db: &TestDatabase, config: &str, more: &[&str]) -> Output {
-    let args = [&["reconcile", "checkout", "--rate", "1000", "-o", "json"], more].concat();
+    let args = [
+        &["reconcile", "checkout", "--rate", "1000", "-o", "json"],
+        more,
+    ]
+    .concat();
     Whizbang::new(db).config(config).args(args).run()
 }
 
@@ -35,12 +42,20 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
     assert_eq!((rows(&proposed).len(), &row["saga_id"]), (1, &json!(id)));
     assert_eq!(
         (&row["repair"], &row["probes"], &row["result"]),
-        (&json!("compensate"), &json!(["payment durable"]), &Value::Null)
+        (
+            &json!("compensate"),
+            &json!(["payment durable"]),
+            &Value::Null
+        )
     );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
     let made = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&made)[0]["result"], "done", "{}", made.stdout);
-    assert_eq!(db.scalar::<String>("SELECT state FROM whizbang_operator.findings").await, "closed");
+    assert_eq!(
+        db.scalar::<String>("SELECT state FROM whizbang_operator.findings")
+            .await,
+        "closed"
+    );
     let again = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&again).len(), 0, "{}", again.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
@@ -54,7 +69,10 @@ async fn a_participant_that_is_down_stops_all_repairs() {
         captured(&db, n, "PAID").await;
     }
     // One of eight does not answer.
-    let silent = format!("CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable", checkout_id(3));
+    let silent = format!(
+        "CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable",
+        checkout_id(3)
+    );
     let config = by_policy("compensate").replace("count(*) > 0 AS durable", &silent);
     let output = reconcile(&db, &config, APPLY).expect_status(1);
     assert_eq!(output.json()["summary"]["applied"], false);
@@ -65,10 +83,18 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     let proposed = reconcile(&db, &config, &[]).expect_status(1);
     assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
     let proposed = reconcile(&db, &config, &["--max-unknown", "20%"]).expect_status(0);
-    assert!(proposed.stderr.contains(&format!("{advice} 7`")), "{}", proposed.stderr);
-    let output = reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
+    assert!(
+        proposed.stderr.contains(&format!("{advice} 7`")),
+        "{}",
+        proposed.stderr
+    );
+    let output =
+        reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
     assert_eq!(
-        (&output.json()["summary"]["wait"], db.scalar::<i64>("SELECT count(*) FROM refunds").await),
+        (
+            &output.json()["summary"]["wait"],
+            db.scalar::<i64>("SELECT count(*) FROM refunds").await
+        ),
         (&json!(1), 7)
     );
 }
@@ -81,7 +107,12 @@ async fn no_more_repairs_are_begun_than_asked_for() {
     let args = ["--apply", "--max-repairs", "2", "--reason", "r"];
     reconcile(&db, &by_policy("compensate"), &args).expect_status(3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
-    reconcile(&db, &by_policy("compensate"), &["--apply", "--expect", "2", "--reason", "r"]).expect_status(6);
+    reconcile(
+        &db,
+        &by_policy("compensate"),
+        &["--apply", "--expect", "2", "--reason", "r"],
+    )
+    .expect_status(6);
     reconcile(&db, &by_policy("compensate"), &["--apply", "--dry-run"]).expect_status(0);
     reconcile(&db, &by_policy("compensate"), &["--apply"]).expect_status(2);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
@@ -90,11 +121,18 @@ async fn no_more_repairs_are_begun_than_asked_for() {
 #[tokio::test]
 async fn two_reconcilers_at_the_same_moment_repair_once() {
     let (db, _) = paid("PAID").await;
-    let sql =
-        REFUND.replace("WHERE id = $1::uuid", "FROM (SELECT pg_sleep(1.5)) AS slowly WHERE id = $1::uuid");
-    let config = config("settle = \"1ms\"\nrepair = \"compensate\"", &format!("sql = \"{sql}\""));
-    let program =
-        Whizbang::new(&db).config(&config).args(["reconcile", "checkout"]).args(APPLY.iter().copied());
+    let sql = REFUND.replace(
+        "WHERE id = $1::uuid",
+        "FROM (SELECT pg_sleep(1.5)) AS slowly WHERE id = $1::uuid",
+    );
+    let config = config(
+        "settle = \"1ms\"\nrepair = \"compensate\"",
+        &format!("sql = \"{sql}\""),
+    );
+    let program = Whizbang::new(&db)
+        .config(&config)
+        .args(["reconcile", "checkout"])
+        .args(APPLY.iter().copied());
     let first = program.spawn();
     db.until(LOCKED).await;
     reconcile(&db, &config, APPLY).expect_status(6);
@@ -116,32 +154,64 @@ query = "SELECT id AS saga_id, state FROM checkouts AS c WHERE state = 'SHIPPED'
 async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_a_person_settled_it() {
     let (db, _) = paid("COMPLETED").await;
     let id = checkout(2, "SHIPPED").insert(&db).await;
-    let with = |policy: &str| format!("{}{}", by_policy("human"), SHIPPED.replace("POLICY", policy));
+    let with = |policy: &str| {
+        format!(
+            "{}{}",
+            by_policy("human"),
+            SHIPPED.replace("POLICY", policy)
+        )
+    };
     let output = reconcile(&db, &with("human"), APPLY).expect_status(0);
-    assert_eq!((&rows(&output)[0]["saga_id"], &rows(&output)[0]["repair"]), (&json!(id), &json!("human")));
+    assert_eq!(
+        (&rows(&output)[0]["saga_id"], &rows(&output)[0]["repair"]),
+        (&json!(id), &json!("human"))
+    );
     let output = reconcile(&db, &with("compensate"), &[]).expect_status(0);
     assert_eq!(
         (&rows(&output)[0]["repair"], &rows(&output)[0]["invariant"]),
         (&json!("compensate"), &json!("shipped-without-paid"))
     );
-    let finding: String =
-        db.scalar("SELECT finding_id::text FROM whizbang_operator.findings WHERE state = 'open'").await;
-    let args = ["finding", "resolve", &finding, "--evidence", "paid in cash", "--reason", "r", "--yes"];
+    let finding: String = db
+        .scalar("SELECT finding_id::text FROM whizbang_operator.findings WHERE state = 'open'")
+        .await;
+    let args = [
+        "finding",
+        "resolve",
+        &finding,
+        "--evidence",
+        "paid in cash",
+        "--reason",
+        "r",
+        "--yes",
+    ];
     Whizbang::new(&db).args(args).run().expect_status(0);
-    assert_eq!(rows(&reconcile(&db, &with("compensate"), APPLY).expect_status(0)).len(), 0);
+    assert_eq!(
+        rows(&reconcile(&db, &with("compensate"), APPLY).expect_status(0)).len(),
+        0
+    );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
 }
 
 #[tokio::test]
 async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     let (db, _) = paid("PAID").await;
-    let broken = SHIPPED.replace("POLICY", "human").replace("FROM checkouts", "FROM gone");
+    let broken = SHIPPED
+        .replace("POLICY", "human")
+        .replace("FROM checkouts", "FROM gone");
     let config = format!("{}{broken}", by_policy("compensate"));
     let output = reconcile(&db, &config, APPLY).expect_status(78);
-    assert!(output.stderr.contains("shipped-without-paid"), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("shipped-without-paid"),
+        "{}",
+        output.stderr
+    );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
     let looked = reconcile(&db, &config, &[]).expect_status(3);
-    assert!(looked.stderr.contains("shipped-without-paid"), "{}", looked.stderr);
+    assert!(
+        looked.stderr.contains("shipped-without-paid"),
+        "{}",
+        looked.stderr
+    );
     assert!(!looked.stderr.contains("--apply"), "{}", looked.stderr);
 }
 
@@ -150,14 +220,22 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let mut screens = Screens::new();
     let (db, twice) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
-    let doubling = format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");
+    let doubling =
+        format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");
     let config = by_policy("compensate").replace("FROM checkouts -- all of them", &doubling);
     let output = reconcile(&db, &config, APPLY).expect_status(3);
-    let results: Vec<Value> = rows(&output).iter().map(|row| row["result"].clone()).collect();
+    let results: Vec<Value> = rows(&output)
+        .iter()
+        .map(|row| row["result"].clone())
+        .collect();
     assert_eq!(results, ["skipped", "done"], "{}", output.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
     let by_hand = ["saga", "compensate", &twice, "--reason", "r", "--yes"];
-    let output = Whizbang::new(&db).config(&config).args(by_hand).run().expect_status(6);
+    let output = Whizbang::new(&db)
+        .config(&config)
+        .args(by_hand)
+        .run()
+        .expect_status(6);
     screens.add(&output);
 }
 
@@ -169,9 +247,16 @@ async fn a_saga_without_an_id_harms_no_other() {
     let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
     let config = by_policy("compensate").replace("SELECT id AS saga_id", &nameless);
     let output = reconcile(&db, &config, APPLY).expect_status(0);
-    assert_eq!((rows(&output).len(), &rows(&output)[0]["saga_id"]), (1, &json!(id)));
+    assert_eq!(
+        (rows(&output).len(), &rows(&output)[0]["saga_id"]),
+        (1, &json!(id))
+    );
     assert_eq!(output.json()["summary"]["overdue_unknown"], 1);
-    let list = Whizbang::new(&db).config(&config).args(["saga", "list"]).run().expect_status(0);
+    let list = Whizbang::new(&db)
+        .config(&config)
+        .args(["saga", "list"])
+        .run()
+        .expect_status(0);
     screens.add_text("stderr", &list.stderr);
 }
 
@@ -191,7 +276,10 @@ async fn on_a_terminal_repairs_need_a_yes() {
         terminal.expect("1 of 1?");
         terminal.send_line(answer);
         assert_eq!(terminal.finish().status, status);
-        assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, refunds);
+        assert_eq!(
+            db.scalar::<i64>("SELECT count(*) FROM refunds").await,
+            refunds
+        );
     }
 }
 
@@ -199,8 +287,18 @@ async fn on_a_terminal_repairs_need_a_yes() {
 async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     let (db, _) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
-    let args = ["reconcile", "checkout", "--apply", "--max-repairs", "1", "--reason", "r"];
-    let program = Whizbang::new(&db).config(&by_policy("compensate")).args(args);
+    let args = [
+        "reconcile",
+        "checkout",
+        "--apply",
+        "--max-repairs",
+        "1",
+        "--reason",
+        "r",
+    ];
+    let program = Whizbang::new(&db)
+        .config(&by_policy("compensate"))
+        .args(args);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("--max-repairs");
     terminal.expect("1 of 2?");
@@ -213,7 +311,9 @@ async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
     let (db, _) = paid("PAID").await;
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
     for (action, count) in [("compensate", 1), ("reconcile", 1), ("complete", 0)] {
-        let listed = Whizbang::new(&db).args(["audit", "list", "--action", action, "-o", "json"]).run();
+        let listed = Whizbang::new(&db)
+            .args(["audit", "list", "--action", action, "-o", "json"])
+            .run();
         assert_eq!(rows(&listed).len(), count, "{action}");
     }
 }

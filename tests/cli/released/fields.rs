@@ -18,17 +18,24 @@ fn every_field_still_exists() {
     // The released lists have no paths such as `summary.`. `generated/promise.rs` checks those.
     let mut current = now();
     for fields in current.values_mut().flat_map(BTreeMap::values_mut) {
-        let names: Vec<String> =
-            fields.iter().map(|path| path.rsplit('.').next().unwrap().to_owned()).collect();
+        let names: Vec<String> = fields
+            .iter()
+            .map(|path| path.rsplit('.').next().unwrap().to_owned())
+            .collect();
         fields.extend(names);
     }
     for release in Release::ALL {
-        let reports: BTreeMap<String, Report> = serde_json::from_str(&release.read("fields.json")).unwrap();
+        let reports: BTreeMap<String, Report> =
+            serde_json::from_str(&release.read("fields.json")).unwrap();
         assert!(reports.len() > 20, "{release:?}");
         let released = reports
             .into_iter()
             .map(|(kind, report)| (kind, BTreeMap::from([(report.version, report.fields)])))
             .collect();
-        assert_eq!(broken(&released, &current), Vec::<String>::new(), "{release:?}");
+        assert_eq!(
+            broken(&released, &current),
+            Vec::<String>::new(),
+            "{release:?}"
+        );
     }
 }

@@ -44,12 +44,18 @@ struct Fixture {
 
 impl Fixture {
     async fn open(recorded: &'static Recorded) -> Self {
-        Self { db: TestDatabase::released(recorded.release).await, recorded }
+        Self {
+            db: TestDatabase::released(recorded.release).await,
+            recorded,
+        }
     }
 
     fn program(&self, args: &[&str]) -> Whizbang {
         let config = self.recorded.release.read("sagas.toml");
-        Whizbang::new(&self.db).config(&config).args(args).args(["-o", "json"])
+        Whizbang::new(&self.db)
+            .config(&config)
+            .args(args)
+            .args(["-o", "json"])
     }
 
     fn run(&self, args: &[&str]) -> Output {
@@ -70,11 +76,18 @@ impl Fixture {
 
     fn assert_chain_is_whole(&self) {
         let verified = rows(&self.run(&["audit", "verify"]).expect_status(0)).remove(0);
-        assert_eq!((&verified["result"], &verified["first"]), (&json!("whole"), &json!(1)));
+        assert_eq!(
+            (&verified["result"], &verified["first"]),
+            (&json!("whole"), &json!(1))
+        );
     }
 
     async fn row_counts(&self) -> (i64, i64) {
-        let count = async |table| self.db.scalar(&format!("SELECT count(*) FROM orders.{table}")).await;
+        let count = async |table| {
+            self.db
+                .scalar(&format!("SELECT count(*) FROM orders.{table}"))
+                .await
+        };
         (count("wh_outbox").await, count("wh_dead_letters").await)
     }
 }
@@ -84,7 +97,10 @@ fn rows(output: &Output) -> Vec<Value> {
 }
 
 fn column(output: &Output, key: &str) -> Vec<Value> {
-    rows(output).into_iter().map(|row| row[key].clone()).collect()
+    rows(output)
+        .into_iter()
+        .map(|row| row[key].clone())
+        .collect()
 }
 
 fn totals(summary: &Value) -> [u64; 5] {
@@ -95,40 +111,77 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
     let recorded = fixture.recorded;
     let read = |args: &[&str]| fixture.run(args).expect_status(0);
     let status = read(&["migrate", "status"]);
-    let applied = rows(&status).into_iter().filter(|row| row["state"] == "applied");
-    assert_eq!(applied.map(|row| row["version"].clone()).collect::<Vec<_>>(), recorded.migrations);
-    assert_eq!(fixture.migrate()["summary"]["done"], status.json()["summary"]["pending"]);
+    let applied = rows(&status)
+        .into_iter()
+        .filter(|row| row["state"] == "applied");
+    assert_eq!(
+        applied
+            .map(|row| row["version"].clone())
+            .collect::<Vec<_>>(),
+        recorded.migrations
+    );
+    assert_eq!(
+        fixture.migrate()["summary"]["done"],
+        status.json()["summary"]["pending"]
+    );
 
     fixture.assert_chain_is_whole();
     let (length, hash) = recorded.chain;
-    assert_eq!(column(&read(&["audit", "export"]), "hash")[length - 1], hash);
-    assert_eq!(column(&read(&["operation", "list"]), "operation_id"), [recorded.plan.id]);
+    assert_eq!(
+        column(&read(&["audit", "export"]), "hash")[length - 1],
+        hash
+    );
+    assert_eq!(
+        column(&read(&["operation", "list"]), "operation_id"),
+        [recorded.plan.id]
+    );
 
     // Filter by action, because newer migrations have operations too.
-    let actions: Vec<&str> =
-        recorded.operations.iter().flat_map(|(_, action, ..)| ["--action", action]).collect();
+    let actions: Vec<&str> = recorded
+        .operations
+        .iter()
+        .flat_map(|(_, action, ..)| ["--action", action])
+        .collect();
     let listed = read(&[&["audit", "list", "--sort", "oldest"], &actions[..]].concat());
     let ids: Vec<&str> = recorded.operations.iter().map(|(id, ..)| *id).collect();
     let shown = read(&[&["audit", "show"], &ids[..]].concat());
     for report in [&listed, &shown] {
         assert_eq!(column(report, "operation_id"), ids);
         for (row, (id, action, state, expected)) in rows(report).iter().zip(recorded.operations) {
-            assert_eq!((&row["action"], &row["state"]), (&json!(action), &json!(state)), "{id}");
+            assert_eq!(
+                (&row["action"], &row["state"]),
+                (&json!(action), &json!(state)),
+                "{id}"
+            );
             assert_eq!(totals(row), *expected, "{id}");
         }
     }
     assert_eq!(rows(&listed)[0]["actor"], "maria@oncall-2");
-    assert_eq!(rows(&listed)[1]["ticket"], json!(recorded.ticket_of_promote));
+    assert_eq!(
+        rows(&listed)[1]["ticket"],
+        json!(recorded.ticket_of_promote)
+    );
     for (row, (id, .., expected)) in rows(&shown).iter().zip(recorded.operations) {
-        assert_eq!(row["items"].as_array().unwrap().len() as u64, expected[0], "{id}");
+        assert_eq!(
+            row["items"].as_array().unwrap().len() as u64,
+            expected[0],
+            "{id}"
+        );
         let mut progress = *expected;
         // A message that was handed over to the service is pending until the service has put it back.
-        let handed_over =
-            row["items"].as_array().unwrap().iter().filter(|item| item["code"] == "handed-over").count()
-                as u64;
+        let handed_over = row["items"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter(|item| item["code"] == "handed-over")
+            .count() as u64;
         progress[1] -= handed_over;
         progress[4] += handed_over;
-        assert_eq!(totals(&read(&["operation", "show", id]).json()["summary"]), progress, "{id}");
+        assert_eq!(
+            totals(&read(&["operation", "show", id]).json()["summary"]),
+            progress,
+            "{id}"
+        );
     }
 
     let findings = column(&read(&["finding", "list"]), "state");
@@ -136,8 +189,16 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
     assert_eq!((findings.len(), closed), recorded.findings);
 
     let timeline = rows(&read(&["message", "show", recorded.message]))[0]["timeline"].clone();
-    let by = timeline.as_array().unwrap().iter().filter(|entry| entry["what"] == "operator");
-    let history: Vec<_> = recorded.history_of_message.iter().map(|&index| ids[index]).collect();
+    let by = timeline
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|entry| entry["what"] == "operator");
+    let history: Vec<_> = recorded
+        .history_of_message
+        .iter()
+        .map(|&index| ids[index])
+        .collect();
     assert_eq!(by.map(|entry| &entry["id"]).collect::<Vec<_>>(), history);
 }
 
@@ -145,24 +206,37 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
     let repaired = &fixture.recorded.saga;
     fixture.migrate();
     let saga = rows(&fixture.run(&["saga", "show", repaired.id]).expect_status(0)).remove(0);
-    assert_eq!((&saga["state"], &saga["version"]), (&json!("FAILED"), &json!("6")));
+    assert_eq!(
+        (&saga["state"], &saga["version"]),
+        (&json!("FAILED"), &json!("6"))
+    );
     let timeline = saga["timeline"].as_array().unwrap();
-    let repairs = timeline.iter().filter(|entry| entry["what"] == "repair").map(|entry| &entry["at"]);
+    let repairs = timeline
+        .iter()
+        .filter(|entry| entry["what"] == "repair")
+        .map(|entry| &entry["at"]);
     assert_eq!(repairs.collect::<Vec<_>>(), repaired.times);
 
     let payments = "SELECT md5(string_agg(p::text, ',' ORDER BY key)) FROM orders.payments AS p";
     let before: String = fixture.db.scalar(payments).await;
-    let again = fixture.change(&["saga", "compensate", repaired.id]).expect_status(6);
+    let again = fixture
+        .change(&["saga", "compensate", repaired.id])
+        .expect_status(6);
     assert_eq!(column(&again, "code"), ["repaired"]);
     // Participants recognize a repair by its key, and make it only once.
-    assert_eq!(column(&again, "after")[0]["repair_key"], repaired.repair_key);
+    assert_eq!(
+        column(&again, "after")[0]["repair_key"],
+        repaired.repair_key
+    );
     assert_eq!(fixture.db.scalar::<String>(payments).await, before);
 }
 
 async fn a_kept_plan_is_applied(fixture: Fixture) {
     let plan = &fixture.recorded.plan;
     fixture.migrate();
-    let applied = fixture.change(&["operation", "apply", plan.id]).expect_status(plan.status);
+    let applied = fixture
+        .change(&["operation", "apply", plan.id])
+        .expect_status(plan.status);
     assert_eq!(totals(&applied.json()["summary"]), plan.totals);
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
     let back = format!(
@@ -196,12 +270,22 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
     fixture.migrate();
     assert_eq!(fixture.row_counts().await, recorded.rows);
     for &(operation, done, rows) in recorded.reversals {
-        let is_purge =
-            recorded.operations.iter().any(|&(id, action, ..)| (id, action) == (operation, "purge"));
-        let command = if is_purge { ["dlq", "restore", operation] } else { ["operation", "undo", operation] };
+        let is_purge = recorded
+            .operations
+            .iter()
+            .any(|&(id, action, ..)| (id, action) == (operation, "purge"));
+        let command = if is_purge {
+            ["dlq", "restore", operation]
+        } else {
+            ["operation", "undo", operation]
+        };
         assert_eq!(as_before(&fixture.db, operation).await, 0, "{operation}");
         let report = fixture.change(&command).expect_status(0);
-        assert_eq!(totals(&report.json()["summary"]), [done, done, 0, 0, 0], "{operation}");
+        assert_eq!(
+            totals(&report.json()["summary"]),
+            [done, done, 0, 0, 0],
+            "{operation}"
+        );
         assert_eq!(as_before(&fixture.db, operation).await, done, "{operation}");
         assert_eq!(fixture.row_counts().await, rows, "{operation}");
     }

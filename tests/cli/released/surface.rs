@@ -25,9 +25,15 @@ fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
 
 fn takes_flag(argument: &Arg, flag: &str) -> bool {
     let Some(name) = flag.strip_prefix("--") else {
-        return argument.get_short().is_some_and(|short| flag == format!("-{short}"));
+        return argument
+            .get_short()
+            .is_some_and(|short| flag == format!("-{short}"));
     };
-    argument.get_long() == Some(name) || argument.get_all_aliases().unwrap_or_default().contains(&name)
+    argument.get_long() == Some(name)
+        || argument
+            .get_all_aliases()
+            .unwrap_or_default()
+            .contains(&name)
 }
 
 /// Lists what a release accepted and `program` does not.
@@ -35,29 +41,50 @@ fn broken(release: Release, program: Command) -> Vec<String> {
     let mut broken = Vec::new();
     for (path, offered) in offered(release) {
         let words = path.split(' ').filter(|word| *word != "whizbang");
-        let Some(command) = words.into_iter().try_fold(&program, |above, word| above.find_subcommand(word))
+        let Some(command) = words
+            .into_iter()
+            .try_fold(&program, |above, word| above.find_subcommand(word))
         else {
             broken.push(format!("{path} is gone"));
             continue;
         };
-        let has_flag = |flag: &str| command.get_arguments().any(|argument| takes_flag(argument, flag));
+        let has_flag = |flag: &str| {
+            command
+                .get_arguments()
+                .any(|argument| takes_flag(argument, flag))
+        };
         let has_value = |value: &str| {
             let mut values = command.get_arguments().flat_map(Arg::get_possible_values);
             values.any(|possible| possible.matches(value, false))
         };
         let flags = offered.flags.iter().filter(|flag| !has_flag(flag));
         let values = offered.values.iter().filter(|value| !has_value(value));
-        let commands = offered.subcommands.iter().filter(|name| command.find_subcommand(name).is_none());
-        broken.extend(flags.chain(values).chain(commands).map(|gone| format!("{path} lost {gone}")));
+        let commands = offered
+            .subcommands
+            .iter()
+            .filter(|name| command.find_subcommand(name).is_none());
+        broken.extend(
+            flags
+                .chain(values)
+                .chain(commands)
+                .map(|gone| format!("{path} lost {gone}")),
+        );
     }
     broken
 }
 
 #[test]
 fn every_command_flag_and_value_is_still_taken() {
-    assert_eq!(Release::ALL.map(|release| offered(release).len()), [93, 104, 103]);
+    assert_eq!(
+        Release::ALL.map(|release| offered(release).len()),
+        [93, 104, 103]
+    );
     for release in Release::ALL {
-        assert_eq!(broken(release, Cli::whole()), Vec::<String>::new(), "{release:?}");
+        assert_eq!(
+            broken(release, Cli::whole()),
+            Vec::<String>::new(),
+            "{release:?}"
+        );
     }
 }
 
@@ -70,10 +97,16 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
     };
     assert_eq!(
         renamed(|command| command.name("later"), |flag| flag.long("at-most")),
-        ["backlog is gone", "dlq list lost --limit", "whizbang lost backlog"]
+        [
+            "backlog is gone",
+            "dlq list lost --limit",
+            "whizbang lost backlog"
+        ]
     );
-    let kept =
-        renamed(|command| command.name("later").alias("backlog"), |flag| flag.long("at-most").alias("limit"));
+    let kept = renamed(
+        |command| command.name("later").alias("backlog"),
+        |flag| flag.long("at-most").alias("limit"),
+    );
     assert_eq!(kept, Vec::<String>::new());
 }
 

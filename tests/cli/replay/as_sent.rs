@@ -25,11 +25,15 @@ on_era_e!(
     a_dead_letter_that_saved_made_up_columns_is_not_believed
 );
 
-const FROM_RABBITMQ_LAST_SUMMER: BrokerImport = BrokerImport { has_session: false, has_envelope_type: true };
+const FROM_RABBITMQ_LAST_SUMMER: BrokerImport = BrokerImport {
+    has_session: false,
+    has_envelope_type: true,
+};
 
 /// Stores an earlier event of this kind, which shows what is usual for its type.
 async fn store_sibling(db: &TestDatabase, kind: MessageKind) {
-    db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event()).await;
+    db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event())
+        .await;
 }
 
 async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
@@ -40,41 +44,75 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
 
     let mut worker = Worker::start(&db).await;
     worker.dead_letter(WorkTable::Outbox, sent.id, None).await;
-    worker.dead_letter(WorkTable::Inbox, received.id, None).await;
+    worker
+        .dead_letter(WorkTable::Inbox, received.id, None)
+        .await;
     worker.recover_due(10).await;
 
     for (message, table) in [(&sent, "wh_outbox"), (&received, "wh_inbox")] {
-        assert_eq!(message.identity_in(&db, table).await.unwrap().tenant, None, "the service loses it");
+        assert_eq!(
+            message.identity_in(&db, table).await.unwrap().tenant,
+            None,
+            "the service loses it"
+        );
         done(&db, promote(&db, message.id), &[]);
-        assert_eq!(message.identity_in(&db, table).await, Some(message.identity()));
+        assert_eq!(
+            message.identity_in(&db, table).await,
+            Some(message.identity())
+        );
     }
-    assert_eq!(row(&db, "wh_inbox", "message_id", received.id).await["handler_name"], "StockReservedHandler");
+    assert_eq!(
+        row(&db, "wh_inbox", "message_id", received.id).await["handler_name"],
+        "StockReservedHandler"
+    );
 }
 
 async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
     // The service recovered the row before it was upgraded.
-    db.execute("UPDATE wh_outbox SET envelope_type = 'recovered', scope = NULL, is_event = false").await;
+    db.execute("UPDATE wh_outbox SET envelope_type = 'recovered', scope = NULL, is_event = false")
+        .await;
     let mut worker = Worker::start(&db).await;
-    let letter = worker.dead_letter(WorkTable::Outbox, message.id, None).await.unwrap();
+    let letter = worker
+        .dead_letter(WorkTable::Outbox, message.id, None)
+        .await
+        .unwrap();
 
     done(&db, letter, &[]);
 
-    assert_eq!(message.identity_in(&db, "wh_outbox").await, Some(message.identity()));
-    assert_ne!(row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"], "recovered");
+    assert_eq!(
+        message.identity_in(&db, "wh_outbox").await,
+        Some(message.identity())
+    );
+    assert_ne!(
+        row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"],
+        "recovered"
+    );
 }
 
 async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
     let [stored, imported] = Message::events();
     db.insert(stored.stored_event()).await;
     let letter = imported.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
-    let report =
-        |words: &[&str]| Whizbang::new(&db).args(words).args(["-o", "json"]).run().expect_status(0).json();
+    let report = |words: &[&str]| {
+        Whizbang::new(&db)
+            .args(words)
+            .args(["-o", "json"])
+            .run()
+            .expect_status(0)
+            .json()
+    };
 
     let stream = imported.stream.to_string();
-    assert_eq!(report(&["stream", "show", &stream])["data"][0]["dead_letter_id"], json!(letter));
-    assert_eq!(report(&["dlq", "histogram", "--by", "stream"])["data"][0]["group"], json!(stream));
+    assert_eq!(
+        report(&["stream", "show", &stream])["data"][0]["dead_letter_id"],
+        json!(letter)
+    );
+    assert_eq!(
+        report(&["dlq", "histogram", "--by", "stream"])["data"][0]["group"],
+        json!(stream)
+    );
 }
 
 async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: TestDatabase) {
@@ -83,24 +121,53 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
     Worker::start(&db).await.recover_due(10).await;
     let newer = promote(&db, message.id);
 
-    refused(&db, import, &["--again", "--supersede-older"], "newer-incarnation");
-    let both = ["replay", &import.to_string(), &newer.to_string(), "--reason", "test", "--yes", "-o", "json"];
-    let report = Whizbang::new(&db).args(both).args(["--supersede-older"]).run().expect_status(3).json();
+    refused(
+        &db,
+        import,
+        &["--again", "--supersede-older"],
+        "newer-incarnation",
+    );
+    let both = [
+        "replay",
+        &import.to_string(),
+        &newer.to_string(),
+        "--reason",
+        "test",
+        "--yes",
+        "-o",
+        "json",
+    ];
+    let report = Whizbang::new(&db)
+        .args(both)
+        .args(["--supersede-older"])
+        .run()
+        .expect_status(3)
+        .json();
     assert_ne!(report["data"][1]["result"], "skipped", "{report}");
 }
 
 async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {
     store_sibling(&db, MessageKind::Event).await;
     let [message] = Message::events();
-    done(&db, message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await, &[]);
-    assert_eq!(message.identity_in(&db, "wh_inbox").await, Some(message.identity()));
+    done(
+        &db,
+        message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await,
+        &[],
+    );
+    assert_eq!(
+        message.identity_in(&db, "wh_inbox").await,
+        Some(message.identity())
+    );
 
     // Without an aggregate id, the service makes the message a stream of its own.
     let [alone] = Message::events();
     let letter = alone.import(&db, BrokerImport::default()).await;
     db.execute(&format!("UPDATE wh_dead_letters SET envelope = envelope #- '{{event_data,h,0,md}}' WHERE dead_letter_id = '{letter}'")).await;
     done(&db, letter, &[]);
-    assert_eq!(alone.identity_in(&db, "wh_inbox").await.unwrap().stream_id, Some(alone.id));
+    assert_eq!(
+        alone.identity_in(&db, "wh_inbox").await.unwrap().stream_id,
+        Some(alone.id)
+    );
 }
 
 async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
@@ -109,18 +176,30 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
     let letter = message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
     let as_imported = dead_letter(&db, letter).await;
 
-    assert_eq!(replay(&db, letter, &[]).expect_status(0).json()["data"][0]["code"], "handed-over");
-    Whizbang::new(&db).args(["undo", "--reason", "test", "--yes"]).run().expect_status(0);
+    assert_eq!(
+        replay(&db, letter, &[]).expect_status(0).json()["data"][0]["code"],
+        "handed-over"
+    );
+    Whizbang::new(&db)
+        .args(["undo", "--reason", "test", "--yes"])
+        .run()
+        .expect_status(0);
     assert_eq!(dead_letter(&db, letter).await, as_imported);
 
     replay(&db, letter, &[]).expect_status(0);
     worker.recover_due(10).await;
-    assert_eq!(message.identity_in(&db, "wh_inbox").await, Some(message.identity()));
+    assert_eq!(
+        message.identity_in(&db, "wh_inbox").await,
+        Some(message.identity())
+    );
 }
 
 async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
     let [message] = Message::events();
-    let letter = message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await.to_string();
+    let letter = message
+        .import(&db, FROM_RABBITMQ_LAST_SUMMER)
+        .await
+        .to_string();
     let name = message.kind.type_name();
     let stream = message.stream.to_string();
 
@@ -132,8 +211,12 @@ async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
         &["dlq", "list", "--stream", &stream],
     ];
     for words in commands {
-        let shown =
-            &Whizbang::new(&db).args(words).args(["-o", "json"]).run().expect_status(0).json()["data"][0];
+        let shown = &Whizbang::new(&db)
+            .args(words)
+            .args(["-o", "json"])
+            .run()
+            .expect_status(0)
+            .json()["data"][0];
         assert_eq!(
             (&shown["message_type"], &shown["stream_id"]),
             (&json!(name), &json!(stream)),
@@ -148,12 +231,19 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
     let messages = [(); 3].map(|()| Message::new(MessageKind::EphemeralEvent, Uuid::now_v7(), 1));
     for message in &messages {
         db.insert(message.inbox_row()).await;
-        letters.push(worker.dead_letter(WorkTable::Inbox, message.id, None).await.unwrap());
+        letters.push(
+            worker
+                .dead_letter(WorkTable::Inbox, message.id, None)
+                .await
+                .unwrap(),
+        );
     }
     // Only an event is refused for mixing ephemeral and permanent events in a stream.
-    db.execute("UPDATE wh_dead_letters SET failure_reason = 22").await;
+    db.execute("UPDATE wh_dead_letters SET failure_reason = 22")
+        .await;
     if db.era() < Era::E {
-        db.execute("UPDATE wh_dead_letters SET failure_reason = 5").await;
+        db.execute("UPDATE wh_dead_letters SET failure_reason = 5")
+            .await;
         db.execute(&format!(
             "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
              VALUES ('{}', 'perspective', 'Typing', 'orders')",
@@ -169,5 +259,8 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
 
     store_sibling(&db, MessageKind::EphemeralEvent).await;
     done(&db, letters[1], &[]);
-    assert_eq!(messages[1].identity_in(&db, "wh_inbox").await, Some(messages[1].identity()));
+    assert_eq!(
+        messages[1].identity_in(&db, "wh_inbox").await,
+        Some(messages[1].identity())
+    );
 }

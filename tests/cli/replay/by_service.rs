@@ -40,19 +40,38 @@ on_era_e!(
 );
 
 fn change(db: &TestDatabase, words: &[&str]) -> Output {
-    Whizbang::new(db).args(words.iter().copied()).args(["--reason", "r", "--yes", "-o", "json"]).run()
+    Whizbang::new(db)
+        .args(words.iter().copied())
+        .args(["--reason", "r", "--yes", "-o", "json"])
+        .run()
 }
 
 async fn order(db: &TestDatabase) -> Vec<Uuid> {
-    let by = if db.era() == Era::EPlus { "emission_position" } else { "created_at, message_id" };
-    db.scalar(&format!("SELECT array_agg(message_id ORDER BY {by}) FROM wh_outbox")).await
+    let by = if db.era() == Era::EPlus {
+        "emission_position"
+    } else {
+        "created_at, message_id"
+    };
+    db.scalar(&format!(
+        "SELECT array_agg(message_id ORDER BY {by}) FROM wh_outbox"
+    ))
+    .await
 }
 
 async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let kept = json!({"t": "acme", "u": "7"});
-    let row_in = Row::outbox().scope(kept.clone()).column("flags", 32).column("priority", 20).at("-1h");
+    let row_in = Row::outbox()
+        .scope(kept.clone())
+        .column("flags", 32)
+        .column("priority", 20)
+        .at("-1h");
     let id = db
-        .insert(row_in.column("envelope_type", "Envelope`1[[Shop.Paid]]").failed("boom").attempts(10))
+        .insert(
+            row_in
+                .column("envelope_type", "Envelope`1[[Shop.Paid]]")
+                .failed("boom")
+                .attempts(10),
+        )
         .await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
     let letter = promote(&db, id);
@@ -61,10 +80,24 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let mut changed = differing(&before, &after);
     // The number of a row that is gone is free, and nothing else waits here.
     changed.retain(|column| column != "emission_position" && column != "partition_number");
-    let tried =
-        ["attempts", "error", "failure_reason", "recovered_from_dead_letter_id", "scheduled_for", "status"];
-    assert!(changed.iter().all(|column| tried.contains(&column.as_str())), "{changed:?}");
-    assert_eq!((&after["scope"], &after["flags"], &after["priority"]), (&kept, &json!(32), &json!(20)));
+    let tried = [
+        "attempts",
+        "error",
+        "failure_reason",
+        "recovered_from_dead_letter_id",
+        "scheduled_for",
+        "status",
+    ];
+    assert!(
+        changed
+            .iter()
+            .all(|column| tried.contains(&column.as_str())),
+        "{changed:?}"
+    );
+    assert_eq!(
+        (&after["scope"], &after["flags"], &after["priority"]),
+        (&kept, &json!(32), &json!(20))
+    );
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [id]);
@@ -102,12 +135,22 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
 async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let id =
-        db.insert(Row::perspective_event().stream(stream).event(event).failed("boom").failures(11)).await;
+    let id = db
+        .insert(
+            Row::perspective_event()
+                .stream(stream)
+                .event(event)
+                .failed("boom")
+                .failures(11),
+        )
+        .await;
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
     let back = row(&db, "wh_perspective_events", "event_id", event).await;
-    assert_eq!((&back["recovered_from_dead_letter_id"], &back["failures"]), (&json!(letter), &json!(0)));
+    assert_eq!(
+        (&back["recovered_from_dead_letter_id"], &back["failures"]),
+        (&json!(letter), &json!(0))
+    );
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
 }
 
@@ -117,7 +160,12 @@ async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: 
         // Other messages of a known type tell what it is.
         let letter = db.insert(letter.message_type("Shop.Unheard, Shop")).await;
         let before = db.checksum_wh_tables().await;
-        let item = refused(&db, letter, &["--allow-lossy", OUT_OF_ORDER], "service-only");
+        let item = refused(
+            &db,
+            letter,
+            &["--allow-lossy", OUT_OF_ORDER],
+            "service-only",
+        );
         screens.add_text("message", &item["message"]);
         assert_eq!(db.checksum_wh_tables().await, before);
     }
@@ -138,7 +186,10 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
                 (&json!("pending"), &json!("handed-over")),
                 "{item}"
             );
-            assert_eq!((&summary["pending"], &summary["done"]), (&json!(1), &json!(0)));
+            assert_eq!(
+                (&summary["pending"], &summary["done"]),
+                (&json!(1), &json!(0))
+            );
             assert!(item["warnings"].to_string().contains("10m"), "{item}");
             screens.add_text("warnings", &item["warnings"]);
             summary["operation_id"].as_str().unwrap().to_owned()
@@ -163,23 +214,44 @@ async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let letter = db.insert(DeadLetter::inbox()).await;
     let output = replay(&db, letter, &[]).expect_status(0).json();
     let operation = output["summary"]["operation_id"].as_str().unwrap();
-    db.execute(&format!("SELECT mark_dead_letter_holding('{letter}')")).await;
-    let watched =
-        Whizbang::new(&db).args(["operation", "watch", operation, "-o", "json"]).run().expect_status(3);
+    db.execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
+        .await;
+    let watched = Whizbang::new(&db)
+        .args(["operation", "watch", operation, "-o", "json"])
+        .run()
+        .expect_status(3);
     assert_eq!(watched.json()["data"][0]["outcome"], "refused");
 }
 
 async fn without_an_instance_an_inbox_message_goes_in_whole(db: TestDatabase) {
-    let message = db.insert(Row::inbox().scope(json!({"t": "acme"})).column("is_event", true)).await;
+    let message = db
+        .insert(
+            Row::inbox()
+                .scope(json!({"t": "acme"}))
+                .column("is_event", true),
+        )
+        .await;
     let before = inbox_row(&db, message).await;
     let letter = promote(&db, message);
     let dead = dead_letter(&db, letter).await;
-    let put_back = || replay(&db, letter, &[]).expect_status(0).json()["summary"]["operation_id"].clone();
+    let put_back =
+        || replay(&db, letter, &[]).expect_status(0).json()["summary"]["operation_id"].clone();
     change(&db, &["undo", put_back().as_str().unwrap()]).expect_status(0);
-    assert_eq!(differing(&dead, &dead_letter(&db, letter).await), Vec::<String>::new());
+    assert_eq!(
+        differing(&dead, &dead_letter(&db, letter).await),
+        Vec::<String>::new()
+    );
     put_back();
     let after = inbox_row(&db, message).await;
-    for column in ["scope", "is_event", "handler_name", "event_data", "stream_id", "flags", "priority"] {
+    for column in [
+        "scope",
+        "is_event",
+        "handler_name",
+        "event_data",
+        "stream_id",
+        "flags",
+        "priority",
+    ] {
         assert_eq!(after[column], before[column], "{column}");
     }
     let mut worker = Worker::start(&db).await;
@@ -216,7 +288,11 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     let before = dead_letter(&db, older).await;
     let words = ["promote", &message.to_string(), "--generation", "2.0.0"];
     let operation = change(&db, &words).expect_status(0).json()["summary"]["operation_id"].clone();
-    assert_eq!(dead_letter(&db, older).await["recovery_status"], 2, "the insert settles the older one");
+    assert_eq!(
+        dead_letter(&db, older).await["recovery_status"],
+        2,
+        "the insert settles the older one"
+    );
     change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
     assert_eq!(dead_letter(&db, older).await, before);
     refused(&db, older, &[], "already-back");
@@ -228,13 +304,22 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
 }
 
 async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
-    let message = db.insert(Row::outbox().scope(json!({"t": "acme"})).column("priority", 20)).await;
+    let message = db
+        .insert(
+            Row::outbox()
+                .scope(json!({"t": "acme"}))
+                .column("priority", 20),
+        )
+        .await;
     let letter = promote(&db, message);
     let before = dead_letter(&db, letter).await;
     let words = ["replay", &letter.to_string(), OUT_OF_ORDER];
     let operation = change(&db, &words).expect_status(0).json()["summary"]["operation_id"].clone();
     change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
-    assert_eq!(row(&db, "wh_outbox", "message_id", message).await, Value::Null);
+    assert_eq!(
+        row(&db, "wh_outbox", "message_id", message).await,
+        Value::Null
+    );
     let after = dead_letter(&db, letter).await;
     assert_eq!(differing(&before, &after), Vec::<String>::new());
 }
@@ -243,18 +328,24 @@ async fn a_message_that_the_sweep_let_go_has_probably_run(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
-    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int").await;
+    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
+        .await;
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     worker.complete(WorkTable::Outbox, message).await;
-    assert_eq!(dead_letter(&db, letter).await["recovery_status"], 0, "the service forgot that it ran");
+    assert_eq!(
+        dead_letter(&db, letter).await["recovery_status"],
+        0,
+        "the service forgot that it ran"
+    );
     refused(&db, letter, &[OUT_OF_ORDER], "ran-since");
     done(&db, letter, &[OUT_OF_ORDER, "--again"]);
 }
 
 async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
     // Without the table, nothing says whether the stream has been restored.
-    db.execute("DROP TABLE IF EXISTS wh_archive_restore_requests").await;
+    db.execute("DROP TABLE IF EXISTS wh_archive_restore_requests")
+        .await;
     let letter = db.insert(DeadLetter::outbox().reason(27)).await;
     refused(&db, letter, &["--allow-lossy"], "awaits-restore");
 }
@@ -267,34 +358,61 @@ async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     let back = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(back["scope"]["t"], "acme");
     let envelope = back["envelope_type"].as_str().unwrap();
-    assert!(envelope.starts_with("Whizbang.Core.Observability.MessageEnvelope`1[["), "{envelope}");
+    assert!(
+        envelope.starts_with("Whizbang.Core.Observability.MessageEnvelope`1[["),
+        "{envelope}"
+    );
 }
 
 async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
-    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int").await;
+    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
+        .await;
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     worker.complete(WorkTable::Outbox, message).await;
     // What the service does when the tries of a dead letter are used up.
-    for settle in ["mark_dead_letter_holding", "mark_dead_letter_permanently_failed"] {
+    for settle in [
+        "mark_dead_letter_holding",
+        "mark_dead_letter_permanently_failed",
+    ] {
         db.execute(&format!("SELECT {settle}('{letter}')")).await;
-        refused(&db, letter, &[OUT_OF_ORDER, "--override-disposition"], "ran-since");
-        let words = ["dlq", "retry-by-service", "--override-disposition", &letter.to_string()];
+        refused(
+            &db,
+            letter,
+            &[OUT_OF_ORDER, "--override-disposition"],
+            "ran-since",
+        );
+        let words = [
+            "dlq",
+            "retry-by-service",
+            "--override-disposition",
+            &letter.to_string(),
+        ];
         let output = change(&db, &words).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "ran-since", "{settle}");
     }
-    change(&db, &["dlq", "unhold", "--override-disposition", "--again", &letter.to_string()])
-        .expect_status(0);
+    change(
+        &db,
+        &[
+            "dlq",
+            "unhold",
+            "--override-disposition",
+            "--again",
+            &letter.to_string(),
+        ],
+    )
+    .expect_status(0);
 }
 
 async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
-    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int").await;
+    db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
+        .await;
     for verb in ["hold", "give-up", "retry-by-service"] {
         let output = change(&db, &["dlq", verb, &letter.to_string()]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
@@ -311,10 +429,22 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
         }
         let mut letters = Vec::new();
         for message in &all[1..5] {
-            letters.push(worker.dead_letter(WorkTable::Outbox, *message, None).await.unwrap());
+            letters.push(
+                worker
+                    .dead_letter(WorkTable::Outbox, *message, None)
+                    .await
+                    .unwrap(),
+            );
         }
         if bulk {
-            let words = ["replay", "--all", "--chunk", "1", "--allow-lossy", OUT_OF_ORDER];
+            let words = [
+                "replay",
+                "--all",
+                "--chunk",
+                "1",
+                "--allow-lossy",
+                OUT_OF_ORDER,
+            ];
             change(&db, &words).expect_status(0);
         } else {
             for letter in letters {
@@ -342,68 +472,153 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
 async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let letter = db.insert(DeadLetter::outbox().source(event).stream(stream)).await;
-    let words = ["dlq", "edit", &letter.to_string(), "--body", "-", "--reason", "r", "--yes", "-o", "json"];
-    let output = Whizbang::new(&db).args(words).stdin("{}").run().expect_status(6);
+    let letter = db
+        .insert(DeadLetter::outbox().source(event).stream(stream))
+        .await;
+    let words = [
+        "dlq",
+        "edit",
+        &letter.to_string(),
+        "--body",
+        "-",
+        "--reason",
+        "r",
+        "--yes",
+        "-o",
+        "json",
+    ];
+    let output = Whizbang::new(&db)
+        .args(words)
+        .stdin("{}")
+        .run()
+        .expect_status(6);
     assert_eq!(output.json()["data"][0]["code"], "event-stored");
 }
 
 async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
-    let tried = db.insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1)).await;
-    let operation = change(&db, &["dlq", "retry-by-service", &tried.to_string()]).expect_status(0).json();
-    assert_eq!(dead_letter(&db, tried).await["recovery_attempts"], 0, "else it would be held again at once");
-    change(&db, &["operation", "undo", operation["summary"]["operation_id"].as_str().unwrap()])
-        .expect_status(0);
+    let tried = db
+        .insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1))
+        .await;
+    let operation = change(&db, &["dlq", "retry-by-service", &tried.to_string()])
+        .expect_status(0)
+        .json();
+    assert_eq!(
+        dead_letter(&db, tried).await["recovery_attempts"],
+        0,
+        "else it would be held again at once"
+    );
+    change(
+        &db,
+        &[
+            "operation",
+            "undo",
+            operation["summary"]["operation_id"].as_str().unwrap(),
+        ],
+    )
+    .expect_status(0);
     assert_eq!(dead_letter(&db, tried).await["recovery_attempts"], 1);
-    let never = db.insert(DeadLetter::inbox().reason(4).message_type("Shop.Unheard, Shop")).await;
+    let never = db
+        .insert(
+            DeadLetter::inbox()
+                .reason(4)
+                .message_type("Shop.Unheard, Shop"),
+        )
+        .await;
     let output = change(&db, &["dlq", "retry-by-service", &never.to_string()]).expect_status(6);
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
     let item = refused(&db, never, &["--allow-lossy"], "service-only");
-    assert!(!item["message"].as_str().unwrap().contains("retry-by-service"), "{item}");
+    assert!(
+        !item["message"]
+            .as_str()
+            .unwrap()
+            .contains("retry-by-service"),
+        "{item}"
+    );
 }
 
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let message = db.insert(Row::outbox().parked()).await;
-    let words = ["promote", "--generation", "1", "--let-service-recover", &message.to_string()];
+    let words = [
+        "promote",
+        "--generation",
+        "1",
+        "--let-service-recover",
+        &message.to_string(),
+    ];
     let output = change(&db, &words).expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
-    let letter = output.json()["data"][0]["dead_letter_id"].as_str().unwrap().to_owned();
+    let letter = output.json()["data"][0]["dead_letter_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     let output = change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
     let mut worker = Worker::start(&db).await;
     worker.recover_due(10).await;
-    assert!(db.scalar::<bool>("SELECT scheduled_for = 'infinity' FROM wh_outbox").await);
+    assert!(
+        db.scalar::<bool>("SELECT scheduled_for = 'infinity' FROM wh_outbox")
+            .await
+    );
 }
 
 async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=2 {
         let event = db.insert(Row::stored_event(stream, version)).await;
-        db.insert(Row::outbox().id(event).stream(stream).column("is_event", true)).await;
+        db.insert(
+            Row::outbox()
+                .id(event)
+                .stream(stream)
+                .column("is_event", true),
+        )
+        .await;
     }
     let mut worker = Worker::start(&db).await;
-    let first: Uuid = db.scalar("SELECT min(message_id::text)::uuid FROM wh_outbox").await;
+    let first: Uuid = db
+        .scalar("SELECT min(message_id::text)::uuid FROM wh_outbox")
+        .await;
     let words = ["promote", "--generation", "1", &first.to_string()];
     let promoted = change(&db, &words).expect_status(0).json();
     for message in worker.claim(WorkTable::Outbox).await {
         worker.complete(WorkTable::Outbox, message).await;
     }
-    let words = ["operation", "undo", promoted["summary"]["operation_id"].as_str().unwrap()];
-    assert_eq!(change(&db, &words).expect_status(6).json()["data"][0]["code"], "out-of-order");
+    let words = [
+        "operation",
+        "undo",
+        promoted["summary"]["operation_id"].as_str().unwrap(),
+    ];
+    assert_eq!(
+        change(&db, &words).expect_status(6).json()["data"][0]["code"],
+        "out-of-order"
+    );
 }
 
 async fn the_partition_is_that_of_the_service(db: TestDatabase) {
     for _ in 0..9 {
         let stream = Uuid::now_v7();
-        let partition: i32 = db.scalar(&format!("SELECT compute_partition('{stream}', 100)")).await;
-        db.insert(Row::outbox().stream(stream).column("partition_number", partition)).await;
+        let partition: i32 = db
+            .scalar(&format!("SELECT compute_partition('{stream}', 100)"))
+            .await;
+        db.insert(
+            Row::outbox()
+                .stream(stream)
+                .column("partition_number", partition),
+        )
+        .await;
     }
     let (stream, message) = (Uuid::now_v7(), Uuid::now_v7());
-    let letter = db.insert(DeadLetter::outbox().source(message).stream(stream)).await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(message).stream(stream))
+        .await;
     done(&db, letter, &[OUT_OF_ORDER]);
-    let expected: i32 = db.scalar(&format!("SELECT compute_partition('{stream}', 100)")).await;
-    assert_eq!(row(&db, "wh_outbox", "message_id", message).await["partition_number"], expected);
+    let expected: i32 = db
+        .scalar(&format!("SELECT compute_partition('{stream}', 100)"))
+        .await;
+    assert_eq!(
+        row(&db, "wh_outbox", "message_id", message).await["partition_number"],
+        expected
+    );
 }

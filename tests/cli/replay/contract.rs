@@ -33,7 +33,10 @@ async fn twins(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
 }
 
 async fn recover(db: &TestDatabase, id: Uuid) {
-    assert!(db.scalar::<bool>(&format!("SELECT recover_dead_letter('{id}')")).await);
+    assert!(
+        db.scalar::<bool>(&format!("SELECT recover_dead_letter('{id}')"))
+            .await
+    );
 }
 
 async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
@@ -44,7 +47,10 @@ async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
         differing.retain(|name| name != "envelope");
         assert_eq!(differing, ["last_recovery_at"]);
     } else {
-        assert_eq!(differing(&ours, &theirs), ["last_recovery_at", "recovered_at"]);
+        assert_eq!(
+            differing(&ours, &theirs),
+            ["last_recovery_at", "recovered_at"]
+        );
         assert_eq!(ours["last_recovery_at"], ours["recovered_at"]);
     }
 }
@@ -63,14 +69,21 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     recover(&other, id).await;
     let ours = row(&db, "wh_outbox", "message_id", message).await;
     let theirs = row(&other, "wh_outbox", "message_id", message).await;
-    assert_eq!(differing(&ours, &theirs), differences(&db, &["envelope_type", "partition_number", "scope"]));
+    assert_eq!(
+        differing(&ours, &theirs),
+        differences(&db, &["envelope_type", "partition_number", "scope"])
+    );
     assert_eq!(ours["envelope_type"], ENVELOPE_TYPE);
     assert_eq!(ours["scope"]["t"], "acme");
     same_dead_letter(&db, &other, id).await;
 
     // Without a stream there is no partition; the all-zero stream is none.
     let message = Uuid::now_v7();
-    let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(Uuid::nil())).await;
+    let (other, id) = twins(
+        &db,
+        DeadLetter::outbox().source(message).stream(Uuid::nil()),
+    )
+    .await;
     done(&db, id, &[]);
     recover(&other, id).await;
     let ours = row(&db, "wh_outbox", "message_id", message).await;
@@ -78,8 +91,14 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     let mut differing = differing(&ours, &theirs);
     // Here it is the second of its database.
     differing.retain(|name| name != "emission_position");
-    assert_eq!(differing, differences(&db, &["envelope_type", "partition_number", "scope"]));
-    assert!(ours["partition_number"].is_null() && ours["stream_id"].is_null(), "{ours}");
+    assert_eq!(
+        differing,
+        differences(&db, &["envelope_type", "partition_number", "scope"])
+    );
+    assert!(
+        ours["partition_number"].is_null() && ours["stream_id"].is_null(),
+        "{ours}"
+    );
 }
 
 async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
@@ -87,18 +106,33 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     done(&db, id, &[]);
     recover(&other, id).await;
-    let (mut ours, theirs) = (inbox_row(&db, message).await, inbox_row(&other, message).await);
+    let (mut ours, theirs) = (
+        inbox_row(&db, message).await,
+        inbox_row(&other, message).await,
+    );
     // Each database is a service of its own, which the trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
-    let told = ["handler_name", "is_event", "partition_number", "received_at", "scope"];
+    let told = [
+        "handler_name",
+        "is_event",
+        "partition_number",
+        "received_at",
+        "scope",
+    ];
     assert_eq!(differing(&ours, &theirs), told);
-    assert_eq!((&ours["handler_name"], &ours["is_event"]), (&"OrderPlacedHandler".into(), &true.into()));
+    assert_eq!(
+        (&ours["handler_name"], &ours["is_event"]),
+        (&"OrderPlacedHandler".into(), &true.into())
+    );
     same_dead_letter(&db, &other, id).await;
 }
 
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let (item, stream, event) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
-    let letter = DeadLetter::perspective().source(item).stream(stream).event(event);
+    let letter = DeadLetter::perspective()
+        .source(item)
+        .stream(stream)
+        .event(event);
     let (other, id) = twins(&db, letter).await;
     for db in [&db, &other] {
         db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -108,7 +142,10 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     let table = WorkTable::Perspective;
     let ours = row(&db, table.name(), table.key(), item).await;
     let theirs = row(&other, table.name(), table.key(), item).await;
-    assert_eq!(differing(&ours, &theirs), differences(&db, &["partition_number"]));
+    assert_eq!(
+        differing(&ours, &theirs),
+        differences(&db, &["partition_number"])
+    );
     same_dead_letter(&db, &other, id).await;
 }
 
@@ -119,7 +156,10 @@ async fn a_broker_message_gets_its_handler_in_era_b() {
     let message = Uuid::now_v7();
     let (_, id) = twins(&db, DeadLetter::broker().source(message)).await;
     done(&db, id, &[]);
-    assert_eq!(inbox_row(&db, message).await["handler_name"], "OrderPlacedHandler");
+    assert_eq!(
+        inbox_row(&db, message).await["handler_name"],
+        "OrderPlacedHandler"
+    );
 }
 
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
@@ -132,7 +172,16 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let theirs = inbox_row(&other, message).await;
     let mut differences = differing(&ours, &theirs);
     differences.retain(|name| name != "source_service_id");
-    assert_eq!(differences, ["handler_name", "is_event", "partition_number", "received_at", "scope"]);
+    assert_eq!(
+        differences,
+        [
+            "handler_name",
+            "is_event",
+            "partition_number",
+            "received_at",
+            "scope"
+        ]
+    );
     same_dead_letter(&db, &other, id).await;
 }
 
@@ -151,9 +200,13 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     assert_eq!(ours["observation_count"], theirs["observation_count"]);
 
     let again = db.insert(DeadLetter::inbox().source(Uuid::now_v7())).await;
-    let message: Uuid = serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
+    let message: Uuid =
+        serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
     db.insert(Row::deduplication(message, 9)).await;
     let item = done(&db, again, &["--reset-observations"]);
     screens.add_text("warnings", &item["warnings"]);
-    assert_eq!(row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"], 0);
+    assert_eq!(
+        row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"],
+        0
+    );
 }

@@ -49,16 +49,27 @@ async fn outbox_rows(db: &TestDatabase) -> i64 {
 }
 
 fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(words).args(["--reason", "test", "--yes"])
+    Whizbang::new(db)
+        .args(words)
+        .args(["--reason", "test", "--yes"])
 }
 
 async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: TestDatabase) {
     let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
     let mut service = db.connect().await;
-    let lock = format!("BEGIN; SELECT FROM wh_dead_letters WHERE dead_letter_id = '{first}' FOR UPDATE");
-    sqlx::raw_sql(sqlx::AssertSqlSafe(lock)).execute(&mut service).await.unwrap();
+    let lock =
+        format!("BEGIN; SELECT FROM wh_dead_letters WHERE dead_letter_id = '{first}' FOR UPDATE");
+    sqlx::raw_sql(sqlx::AssertSqlSafe(lock))
+        .execute(&mut service)
+        .await
+        .unwrap();
 
-    change(&db, &["replay", &third, &second, &first, "--lock-timeout", "100ms"]).run().expect_status(6);
+    change(
+        &db,
+        &["replay", &third, &second, &first, "--lock-timeout", "100ms"],
+    )
+    .run()
+    .expect_status(6);
 
     assert_eq!(outbox_rows(&db).await, 0);
 }
@@ -67,14 +78,28 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;
     let head = db.insert(Row::outbox().stream(stream).at("-3m")).await;
-    let running = db.insert(Row::outbox().stream(stream).at("-2m").leased_by(instance, "5m")).await;
+    let running = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-2m")
+                .leased_by(instance, "5m"),
+        )
+        .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
-    let promote = ["promote", &head.to_string(), "--with-followers", "--generation", "g1"];
+    let promote = [
+        "promote",
+        &head.to_string(),
+        "--with-followers",
+        "--generation",
+        "g1",
+    ];
     change(&db, &promote).run().expect_status(3);
 
-    let left: Vec<Uuid> =
-        db.scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY created_at)").await;
+    let left: Vec<Uuid> = db
+        .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY created_at)")
+        .await;
     assert_eq!(left, [head, running]);
 }
 
@@ -83,28 +108,50 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     first.send(&db).await;
     second.send(&db).await;
     let promote = |id: Uuid| {
-        let words = ["promote", &id.to_string(), "--generation", "g1", "-o", "json"];
+        let words = [
+            "promote",
+            &id.to_string(),
+            "--generation",
+            "g1",
+            "-o",
+            "json",
+        ];
         change(&db, &words).run().expect_status(0).json()["summary"]["operation_id"].clone()
     };
     let promotion = promote(second.id);
     promote(first.id);
     done(&db, first.id, &[]);
 
-    change(&db, &["undo", promotion.as_str().unwrap()]).run().expect_status(6);
+    change(&db, &["undo", promotion.as_str().unwrap()])
+        .run()
+        .expect_status(6);
     done(&db, second.id, &[]);
 
-    let order: Vec<Uuid> =
-        db.scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY emission_position)").await;
+    let order: Vec<Uuid> = db
+        .scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY emission_position)")
+        .await;
     assert_eq!(order, [first.id, second.id]);
 }
 
 async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
     let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
     let operation = |words: &[&str]| {
-        let report = change(&db, words).args(["-o", "json"]).run().expect_status(0).json();
-        report["summary"]["operation_id"].as_str().unwrap().to_owned()
+        let report = change(&db, words)
+            .args(["-o", "json"])
+            .run()
+            .expect_status(0)
+            .json();
+        report["summary"]["operation_id"]
+            .as_str()
+            .unwrap()
+            .to_owned()
     };
-    let undo = |operation: &str| change(&db, &["undo", operation]).run().expect_status(0).stderr;
+    let undo = |operation: &str| {
+        change(&db, &["undo", operation])
+            .run()
+            .expect_status(0)
+            .stderr
+    };
 
     let warnings = undo(&operation(&["dlq", "hold", &third]));
     assert!(warnings.contains(&second), "{warnings}");
@@ -118,7 +165,9 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     let [first, ..] = dead_stream(&db).await;
 
-    let output = change(&db, &["replay", "--verdict", "retry"]).run().expect_status(6);
+    let output = change(&db, &["replay", "--verdict", "retry"])
+        .run()
+        .expect_status(6);
     assert_eq!(
         output.stdout.matches(&first.to_string()).count(),
         2,
@@ -128,19 +177,31 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
     assert_eq!(outbox_rows(&db).await, 0);
     Screens::new().add(&output);
 
-    change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER]).run().expect_status(0);
+    change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
+        .run()
+        .expect_status(0);
     assert_eq!(outbox_rows(&db).await, 2);
 }
 
 async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
     let [first, second, third] = dead_stream(&db).await;
-    let report = command(&db, &[third, first], &[]).run().expect_status(3).json();
+    let report = command(&db, &[third, first], &[])
+        .run()
+        .expect_status(3)
+        .json();
     assert_eq!(report["data"][0]["code"], "out-of-order");
-    assert!(report["data"][0]["message"].as_str().unwrap().contains(&second.to_string()));
+    assert!(
+        report["data"][0]["message"]
+            .as_str()
+            .unwrap()
+            .contains(&second.to_string())
+    );
     command(&db, &[third, second], &[]).run().expect_status(0);
 
     dead_stream(&db).await;
-    command(&db, &[], &["--all", "--chunk", "1"]).run().expect_status(0);
+    command(&db, &[], &["--all", "--chunk", "1"])
+        .run()
+        .expect_status(0);
     assert_eq!(outbox_rows(&db).await, 6);
 }
 
@@ -148,20 +209,28 @@ async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
     let [first, second, _] = dead_stream(&db).await;
     refused(&db, second, &[], "out-of-order");
 
-    change(&db, &["dlq", "give-up", &first.to_string()]).run().expect_status(0);
+    change(&db, &["dlq", "give-up", &first.to_string()])
+        .run()
+        .expect_status(0);
     done(&db, second, &[]);
 }
 
 async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
     let [_, second, _] = dead_stream(&db).await;
-    change(&db, &["dlq", "hold", "--all"]).run().expect_status(0);
+    change(&db, &["dlq", "hold", "--all"])
+        .run()
+        .expect_status(0);
 
     for verb in ["unhold", "retry-by-service"] {
-        let report =
-            change(&db, &["dlq", verb, &second.to_string(), "-o", "json"]).run().expect_status(6).json();
+        let report = change(&db, &["dlq", verb, &second.to_string(), "-o", "json"])
+            .run()
+            .expect_status(6)
+            .json();
         assert_eq!(report["data"][0]["code"], "out-of-order", "{verb}");
     }
-    change(&db, &["dlq", "unhold", "--all"]).run().expect_status(0);
+    change(&db, &["dlq", "unhold", "--all"])
+        .run()
+        .expect_status(0);
 }
 
 async fn projections_and_received_events_wait_too(db: TestDatabase) {
@@ -170,7 +239,11 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
         let events = Message::events::<2>();
         for event in &events {
             db.insert(event.stored_event()).await;
-            let letter = table.dead_letter().source(event.id).event(event.id).stream(event.stream);
+            let letter = table
+                .dead_letter()
+                .source(event.id)
+                .event(event.id)
+                .stream(event.stream);
             letters.push(db.insert(letter).await);
         }
         db.insert(Row::cursor(events[0].stream, None)).await;
@@ -197,10 +270,16 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
          DELETE FROM wh_dead_letters WHERE dead_letter_id = '{template}'"
     ))
     .await;
-    let stream: Uuid = db.scalar("SELECT stream_id FROM wh_event_store LIMIT 1").await;
+    let stream: Uuid = db
+        .scalar("SELECT stream_id FROM wh_event_store LIMIT 1")
+        .await;
     db.insert(Row::cursor(stream, None)).await;
 
-    let summary = command(&db, &[], &["--all", "--dry-run"]).run().expect_status(0).json()["summary"].clone();
+    let summary = command(&db, &[], &["--all", "--dry-run"])
+        .run()
+        .expect_status(0)
+        .json()["summary"]
+        .clone();
     assert_eq!(summary["matched"], 600);
     assert_eq!(summary["ready"], summary["judged"]);
 }
@@ -209,11 +288,19 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
 async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
     let db = TestDatabase::new(Era::C).await;
     let [first, second, third] = dead_stream(&db).await;
-    db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,n}' <> '2')").await;
+    db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,n}' <> '2')")
+        .await;
 
-    let report = command(&db, &[third, second, first], &[]).run().expect_status(3).json();
-    let results: Vec<&Value> =
-        report["data"].as_array().unwrap().iter().map(|item| &item["result"]).collect();
+    let report = command(&db, &[third, second, first], &[])
+        .run()
+        .expect_status(3)
+        .json();
+    let results: Vec<&Value> = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| &item["result"])
+        .collect();
     assert_eq!(json!(results), json!(["skipped", "failed", "done"]));
     assert_eq!(report["data"][0]["code"], "out-of-order");
 }

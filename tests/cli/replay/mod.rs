@@ -21,10 +21,21 @@ use crate::support::database::TestDatabase;
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
-    let fixed =
-        ["replay", "--schema", "orders_svc", "--reason", "the cause is mended", "--yes", "-o", "json"];
+    let fixed = [
+        "replay",
+        "--schema",
+        "orders_svc",
+        "--reason",
+        "the cause is mended",
+        "--yes",
+        "-o",
+        "json",
+    ];
     let ids = ids.iter().map(Uuid::to_string);
-    let words = fixed.into_iter().chain(flags.iter().copied()).map(str::to_owned);
+    let words = fixed
+        .into_iter()
+        .chain(flags.iter().copied())
+        .map(str::to_owned);
     Whizbang::new(db).args(words.chain(ids))
 }
 
@@ -44,22 +55,40 @@ fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
 #[track_caller]
 fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
     let item = replay(db, id, flags).expect_status(6).json()["data"][0].clone();
-    assert_eq!((item["result"].as_str(), item["code"].as_str()), (Some("skipped"), Some(code)), "{item}");
+    assert_eq!(
+        (item["result"].as_str(), item["code"].as_str()),
+        (Some("skipped"), Some(code)),
+        "{item}"
+    );
     item
 }
 
 /// Promotes a work row by whizbang itself, so that there is a before-image; gives its dead letter.
 #[track_caller]
 fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
-    let words = ["promote", "--reason", "test", "--yes", "--generation", "1.0.0", "-o", "json"];
-    let output = Whizbang::new(db).args(words).args([id.to_string()]).run().expect_status(0);
+    let words = [
+        "promote",
+        "--reason",
+        "test",
+        "--yes",
+        "--generation",
+        "1.0.0",
+        "-o",
+        "json",
+    ];
+    let output = Whizbang::new(db)
+        .args(words)
+        .args([id.to_string()])
+        .run()
+        .expect_status(0);
     serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap()
 }
 
 /// A row as JSON; null where it is not there.
 async fn row(db: &TestDatabase, table: &str, key: &str, id: Uuid) -> Value {
-    let sql =
-        format!("SELECT coalesce((SELECT to_jsonb(r) FROM {table} AS r WHERE r.{key} = '{id}'), 'null')");
+    let sql = format!(
+        "SELECT coalesce((SELECT to_jsonb(r) FROM {table} AS r WHERE r.{key} = '{id}'), 'null')"
+    );
     db.scalar(&sql).await
 }
 
@@ -70,7 +99,9 @@ async fn dead_letter(db: &TestDatabase, id: Uuid) -> Value {
 /// Both halves of an inbox row.
 async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
     let mut inbox = row(db, "wh_inbox", "message_id", id).await;
-    let split: bool = db.scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL").await;
+    let split: bool = db
+        .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
+        .await;
     if let (true, Value::Object(inbox)) = (split, &mut inbox) {
         let Value::Object(state) = row(db, "wh_inbox_state", "message_id", id).await else {
             panic!("the state row is missing")
@@ -82,10 +113,18 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
 
 /// Names of columns that differ.
 fn differing(one: &Value, other: &Value) -> Vec<String> {
-    let (Value::Object(one), Value::Object(other)) = (one, other) else { panic!("{one}\n{other}") };
-    assert_eq!(one.keys().collect::<Vec<_>>(), other.keys().collect::<Vec<_>>());
-    let mut names: Vec<String> =
-        one.iter().filter(|(name, value)| other[*name] != **value).map(|(name, _)| name.clone()).collect();
+    let (Value::Object(one), Value::Object(other)) = (one, other) else {
+        panic!("{one}\n{other}")
+    };
+    assert_eq!(
+        one.keys().collect::<Vec<_>>(),
+        other.keys().collect::<Vec<_>>()
+    );
+    let mut names: Vec<String> = one
+        .iter()
+        .filter(|(name, value)| other[*name] != **value)
+        .map(|(name, _)| name.clone())
+        .collect();
     names.sort();
     names
 }

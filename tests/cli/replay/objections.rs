@@ -66,25 +66,56 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
         (&json!("ambiguous"), &json!(null), &json!(null))
     );
     let told = item["message"].as_str().unwrap();
-    assert!(told.contains(&outbox.to_string()) && told.contains(&inbox.to_string()), "{told}");
+    assert!(
+        told.contains(&outbox.to_string()) && told.contains(&inbox.to_string()),
+        "{told}"
+    );
     done(&db, message, &["--table", "outbox"]);
-    assert_eq!(dead_letter(&db, outbox).await["recovery_status"], db.era().status_once_back());
+    assert_eq!(
+        dead_letter(&db, outbox).await["recovery_status"],
+        db.era().status_once_back()
+    );
     assert_eq!(dead_letter(&db, inbox).await["recovery_status"], 0);
 }
 
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
     let mut screens = Screens::new();
     let message = Uuid::now_v7();
-    let older = db.insert(DeadLetter::alone().source(message).at("-2h").generation("1.0")).await;
-    let newer = db.insert(DeadLetter::alone().source(message).at("-1h")).await;
+    let older = db
+        .insert(
+            DeadLetter::alone()
+                .source(message)
+                .at("-2h")
+                .generation("1.0"),
+        )
+        .await;
+    let newer = db
+        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
     let item = refused(&db, message, &[], "older-incarnations");
-    assert!(item["message"].as_str().unwrap().contains(&older.to_string()), "{item}");
-    let item = done(&db, message, &["--supersede-older", "--actor", "ada", "--ticket", "INC-7"]);
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains(&older.to_string()),
+        "{item}"
+    );
+    let item = done(
+        &db,
+        message,
+        &["--supersede-older", "--actor", "ada", "--ticket", "INC-7"],
+    );
     assert_eq!(item["dead_letter_id"], json!(newer));
-    assert_eq!(item["after"]["superseded"][0]["dead_letter_id"], json!(older));
+    assert_eq!(
+        item["after"]["superseded"][0]["dead_letter_id"],
+        json!(older)
+    );
     let older = dead_letter(&db, older).await;
     assert_eq!(
-        (older["recovery_status"].clone(), older["operator_disposition"].clone()),
+        (
+            older["recovery_status"].clone(),
+            older["operator_disposition"].clone()
+        ),
         (json!(4), json!(3))
     );
     // As every other decision writes it: when, who, what, why.
@@ -97,20 +128,41 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     // So the service of era E itself holds the older one when the message dies again.
     let held_by_newer = db.era() >= Era::E;
     // The older letter's status and disposition, and whether it can run the message, now or once released.
-    for (status, disposition, comes_back) in
-        [(4, 0, false), (4, 3, false), (2, 3, false), (2, 2, !held_by_newer), (2, 0, true), (0, 0, true)]
-    {
+    for (status, disposition, comes_back) in [
+        (4, 0, false),
+        (4, 3, false),
+        (2, 3, false),
+        (2, 2, !held_by_newer),
+        (2, 0, true),
+        (0, 0, true),
+    ] {
         let message = Uuid::now_v7();
-        let older = DeadLetter::alone().source(message).at("-2h").generation("1.0").status(status);
-        let older = db.insert(older.column("operator_disposition", disposition)).await;
-        db.insert(DeadLetter::alone().source(message).at("-1h")).await;
+        let older = DeadLetter::alone()
+            .source(message)
+            .at("-2h")
+            .generation("1.0")
+            .status(status);
+        let older = db
+            .insert(older.column("operator_disposition", disposition))
+            .await;
+        db.insert(DeadLetter::alone().source(message).at("-1h"))
+            .await;
         let item = if comes_back {
             let item = refused(&db, message, &[], "older-incarnations");
-            assert!(item["message"].as_str().unwrap().contains(&older.to_string()), "{item}");
+            assert!(
+                item["message"]
+                    .as_str()
+                    .unwrap()
+                    .contains(&older.to_string()),
+                "{item}"
+            );
             done(&db, message, &["--supersede-older"])
         } else {
             let item = done(&db, message, &[]);
-            assert!(item["warnings"].to_string().contains(&older.to_string()), "{item}");
+            assert!(
+                item["warnings"].to_string().contains(&older.to_string()),
+                "{item}"
+            );
             item
         };
         let superseded = item["after"]["superseded"][0]["dead_letter_id"] == json!(older);
@@ -122,25 +174,44 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
 
 async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase) {
     let message = Uuid::now_v7();
-    let older = db.insert(DeadLetter::alone().source(message).at("-2h")).await;
-    let newer = db.insert(DeadLetter::alone().source(message).at("-1h")).await;
+    let older = db
+        .insert(DeadLetter::alone().source(message).at("-2h"))
+        .await;
+    let newer = db
+        .insert(DeadLetter::alone().source(message).at("-1h"))
+        .await;
     let item = refused(&db, older, &["--supersede-older"], "newer-incarnation");
-    assert!(item["message"].as_str().unwrap().contains(&newer.to_string()), "{item}");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains(&newer.to_string()),
+        "{item}"
+    );
 }
 
 async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
         let (letter, message) = (|| table.dead_letter().stream(Uuid::nil()), Uuid::now_v7());
-        let older = db.insert(letter().source(message).at("-2h").generation("1.0")).await;
+        let older = db
+            .insert(letter().source(message).at("-2h").generation("1.0"))
+            .await;
         let newer = db.insert(letter().source(message).at("-1h")).await;
         // The newer one goes back, the message runs, and the older one is all that is left of it.
-        db.execute(&format!("SELECT recover_dead_letter('{newer}')")).await;
+        db.execute(&format!("SELECT recover_dead_letter('{newer}')"))
+            .await;
         refused(&db, message, &[], "already-back");
         assert_eq!(worker.claim(table).await, [message]);
         assert!(worker.complete(table, message).await);
         let item = refused(&db, message, &[], "ran-since");
-        assert!(item["message"].as_str().unwrap().contains(&newer.to_string()), "{item}");
+        assert!(
+            item["message"]
+                .as_str()
+                .unwrap()
+                .contains(&newer.to_string()),
+            "{item}"
+        );
         refused(&db, older, &[], "ran-since");
         done(&db, older, &["--again"]);
         db.execute(&format!("DELETE FROM {}", table.name())).await;
@@ -149,7 +220,13 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
 
 /// From era E on, the first dead letter is left behind as held instead of recovered (facts §6.32).
 async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
-    let flags = [OUT_OF_ORDER, "--allow-lossy", "--assume-own", "--override-disposition", "--again"];
+    let flags = [
+        OUT_OF_ORDER,
+        "--allow-lossy",
+        "--assume-own",
+        "--override-disposition",
+        "--again",
+    ];
     let message = db.insert(Row::outbox()).await;
     let letters = [(); 2].map(|()| {
         let letter = promote(&db, message);
@@ -170,7 +247,16 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     };
     assert_eq!(by_filter(&[]), 0);
     assert_eq!(by_filter(&flags), 0);
-    Whizbang::new(&db).args(["dlq", "give-up", &letters[0].to_string(), "--reason", "r", "--yes"]).run();
+    Whizbang::new(&db)
+        .args([
+            "dlq",
+            "give-up",
+            &letters[0].to_string(),
+            "--reason",
+            "r",
+            "--yes",
+        ])
+        .run();
     refused(&db, message, &flags, "recovered");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
@@ -192,26 +278,53 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
 async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let holder = db.insert(Row::perspective_event().stream(stream).event(event)).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;
+    let holder = db
+        .insert(Row::perspective_event().stream(stream).event(event))
+        .await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await;
     let item = refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
-    assert!(item["message"].as_str().unwrap().contains(&holder.to_string()), "{item}");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains(&holder.to_string()),
+        "{item}"
+    );
 }
 
 async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let letter = db.insert(DeadLetter::perspective().stream(Uuid::nil()).event(event)).await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(Uuid::nil()).event(event))
+        .await;
     refused(&db, letter, &[], "no-stream");
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(Uuid::now_v7())).await;
+    let letter = db
+        .insert(
+            DeadLetter::perspective()
+                .stream(stream)
+                .event(Uuid::now_v7()),
+        )
+        .await;
     refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
     let envelope = json!({"event_id": "no id", "perspective_name": PERSPECTIVE});
-    let letter = db.insert(DeadLetter::perspective().stream(stream).column("envelope", envelope)).await;
+    let letter = db
+        .insert(
+            DeadLetter::perspective()
+                .stream(stream)
+                .column("envelope", envelope),
+        )
+        .await;
     refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
 async fn what_was_given_up_needs_override_disposition(db: TestDatabase) {
-    for letter in [DeadLetter::alone().status(4), DeadLetter::alone().column("operator_disposition", 3)] {
+    for letter in [
+        DeadLetter::alone().status(4),
+        DeadLetter::alone().column("operator_disposition", 3),
+    ] {
         let letter = db.insert(letter).await;
         refused(&db, letter, &[], "given-up");
         done(&db, letter, &["--override-disposition"]);
@@ -219,28 +332,54 @@ async fn what_was_given_up_needs_override_disposition(db: TestDatabase) {
 }
 
 async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
-    for letter in
-        [DeadLetter::alone().status(2), DeadLetter::alone().status(2).column("operator_disposition", 2)]
-    {
+    for letter in [
+        DeadLetter::alone().status(2),
+        DeadLetter::alone()
+            .status(2)
+            .column("operator_disposition", 2),
+    ] {
         let letter = db.insert(letter).await;
         done(&db, letter, &[]);
-        assert_eq!(dead_letter(&db, letter).await["recovery_status"], db.era().status_once_back());
+        assert_eq!(
+            dead_letter(&db, letter).await["recovery_status"],
+            db.era().status_once_back()
+        );
     }
 }
 
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::alone()).await.to_string();
-    let hold = ["dlq", "hold", &id, "--actor", "ann", "--reason", "the fix is not out", "--yes"];
+    let hold = [
+        "dlq",
+        "hold",
+        &id,
+        "--actor",
+        "ann",
+        "--reason",
+        "the fix is not out",
+        "--yes",
+    ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
     let replay = |what: &[&str]| {
-        let output = Whizbang::new(&db).args(["replay", "--dry-run"]).args(what).run().expect_status(0);
+        let output = Whizbang::new(&db)
+            .args(["replay", "--dry-run"])
+            .args(what)
+            .run()
+            .expect_status(0);
         let told = format!("{}{}", output.stdout, output.stderr);
-        assert!(told.contains("ann") && told.contains("the fix is not out"), "{told}");
+        assert!(
+            told.contains("ann") && told.contains("the fix is not out"),
+            "{told}"
+        );
         output
     };
     // Naming the message or selecting held letters shows intent.
-    for named in [&[&*id][..], &["--status", "held"], &["--all", "--override-disposition"]] {
+    for named in [
+        &[&*id][..],
+        &["--status", "held"],
+        &["--all", "--override-disposition"],
+    ] {
         screens.add(&replay(named));
     }
     screens.add(&replay(&["--all"]));
@@ -252,7 +391,8 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
     done(&db, letter, &[]);
     if db.era() >= Era::E {
         refused(&db, letter, &[], "already-back");
-        db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox").await;
+        db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox")
+            .await;
     } else {
         let item = refused(&db, letter, &[], "recovered");
         screens.add_text("message", &item["message"]);
@@ -269,31 +409,51 @@ async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
         refused(&db, letter, &[], "ran-since");
     } else {
         let item = refused(&db, letter, &[], "recovering");
-        assert!(item["message"].as_str().unwrap().contains("dlq hold"), "{item}");
+        assert!(
+            item["message"].as_str().unwrap().contains("dlq hold"),
+            "{item}"
+        );
     }
     let letter = db.insert(DeadLetter::alone().status(9)).await;
     refused(&db, letter, &[], "unknown-status");
 }
 
 async fn an_unknown_source_table_is_refused_by_name(db: TestDatabase) {
-    let letter = db.insert(DeadLetter::alone().column("source_table", "wh_archive")).await;
+    let letter = db
+        .insert(DeadLetter::alone().column("source_table", "wh_archive"))
+        .await;
     let item = refused(&db, letter, &[OUT_OF_ORDER], "unknown-table");
-    assert!(item["message"].as_str().unwrap().contains("wh_archive"), "{item}");
+    assert!(
+        item["message"].as_str().unwrap().contains("wh_archive"),
+        "{item}"
+    );
 }
 
 async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
     for envelope in [json!({"metadata": {}}), json!("text"), json!([1])] {
-        let letter = db.insert(DeadLetter::alone().column("envelope", envelope)).await;
+        let letter = db
+            .insert(DeadLetter::alone().column("envelope", envelope))
+            .await;
         let item = refused(&db, letter, &[], "body-missing");
-        assert!(item["message"].as_str().unwrap().contains("event_data"), "{item}");
+        assert!(
+            item["message"].as_str().unwrap().contains("event_data"),
+            "{item}"
+        );
     }
     // Without its envelope nobody could receive what the event store has.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let letter =
-        DeadLetter::outbox().source(event).stream(stream).column("envelope", json!({"metadata": {}}));
+    let letter = DeadLetter::outbox()
+        .source(event)
+        .stream(stream)
+        .column("envelope", json!({"metadata": {}}));
     let letter = db.insert(letter).await;
-    refused(&db, letter, &["--allow-lossy", OUT_OF_ORDER], "body-missing");
+    refused(
+        &db,
+        letter,
+        &["--allow-lossy", OUT_OF_ORDER],
+        "body-missing",
+    );
 }
 
 /// A second service of the same database.
@@ -314,7 +474,11 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     for (table, column, limit) in [
         // Its envelope type, which is built around it, has to fit as well.
-        (WorkTable::Outbox, "message_type", 500 - ENVELOPE_TYPE.replace(MESSAGE_TYPE, "").len()),
+        (
+            WorkTable::Outbox,
+            "message_type",
+            500 - ENVELOPE_TYPE.replace(MESSAGE_TYPE, "").len(),
+        ),
         (WorkTable::Outbox, "destination", 500),
         (WorkTable::Inbox, "message_type", 500),
         (WorkTable::Perspective, "perspective_name", 200),
@@ -332,7 +496,11 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         let letter = db.insert(with(fill(limit + 1))).await;
         let before = db.checksum_wh_tables().await;
         let item = refused(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"], "too-long");
-        let told = if limit < 500 && column == "message_type" { "envelope_type" } else { column };
+        let told = if limit < 500 && column == "message_type" {
+            "envelope_type"
+        } else {
+            column
+        };
         assert!(item["message"].as_str().unwrap().contains(told), "{item}");
         assert_eq!(db.checksum_wh_tables().await, before);
         let letter = db.insert(with(fill(limit))).await;
@@ -348,9 +516,14 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
-    let letter = db.insert(DeadLetter::alone().column("dead_lettered_by", json!(mover))).await;
+    let letter = db
+        .insert(DeadLetter::alone().column("dead_lettered_by", json!(mover)))
+        .await;
     let item = refused(&db, letter, &["--assume-own"], "foreign");
-    assert!(item["message"].as_str().unwrap().contains("billing"), "{item}");
+    assert!(
+        item["message"].as_str().unwrap().contains("billing"),
+        "{item}"
+    );
 }
 
 async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
@@ -370,10 +543,15 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
     let letter = db.insert(DeadLetter::alone()).await;
     second_service(&db).await;
     refused(&db, letter, &[], "owner-unknown");
-    assert_eq!(done(&db, letter, &["--assume-own"])["after"]["owner"], "unknown");
+    assert_eq!(
+        done(&db, letter, &["--assume-own"])["after"]["owner"],
+        "unknown"
+    );
     // By evidence it is ours: an instance of ours moved it, or its id arrived here.
     let instance = db.insert(Row::gone_instance()).await;
-    let letter = db.insert(DeadLetter::alone().column("dead_lettered_by", json!(instance))).await;
+    let letter = db
+        .insert(DeadLetter::alone().column("dead_lettered_by", json!(instance)))
+        .await;
     assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
 }
 
@@ -389,10 +567,13 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let letter = db.insert(DeadLetter::alone()).await;
-    db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters").await;
+    db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
+        .await;
     let item = done(&db, letter, &[]);
     screens.add_text("warnings", &item["warnings"]);
-    let copy: bool = db.scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters").await;
+    let copy: bool = db
+        .scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters")
+        .await;
     assert!(copy, "the copy is left alone");
 }
 
@@ -405,9 +586,15 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     ))
     .await;
     let instance = db.insert(Row::live_instance()).await;
-    let theirs = DeadLetter::alone().source(message).at("-2h").column("dead_lettered_by", json!(mover));
+    let theirs = DeadLetter::alone()
+        .source(message)
+        .at("-2h")
+        .column("dead_lettered_by", json!(mover));
     let theirs = db.insert(theirs).await;
-    let ours = DeadLetter::alone().source(message).at("-1h").column("dead_lettered_by", json!(instance));
+    let ours = DeadLetter::alone()
+        .source(message)
+        .at("-1h")
+        .column("dead_lettered_by", json!(instance));
     db.insert(ours).await;
     done(&db, message, &["--supersede-older"]);
     assert_eq!(dead_letter(&db, theirs).await["recovery_status"], 0);
@@ -418,15 +605,26 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
     let dead = || DeadLetter::alone().source(message).error(text);
-    let recovered = dead().at("-2h").status(3).column("recovered_at", crate::support::row::time("-1h"));
+    let recovered = dead()
+        .at("-2h")
+        .status(3)
+        .column("recovered_at", crate::support::row::time("-1h"));
     let first = db.insert(recovered).await;
     let letter = db.insert(dead()).await;
     let item = refused(&db, letter, &[], "died-again");
     screens.add_text("message", &item["message"]);
     // Another generation, another signature, a higher bound: no objection from this rule.
-    for change in ["generation = 'next'", "error_text = 'System.TimeoutException: late'"] {
-        db.execute(&format!("UPDATE wh_dead_letters SET {change} WHERE dead_letter_id = '{first}'")).await;
-        command(&db, &[letter], &["--dry-run"]).run().expect_status(0);
+    for change in [
+        "generation = 'next'",
+        "error_text = 'System.TimeoutException: late'",
+    ] {
+        db.execute(&format!(
+            "UPDATE wh_dead_letters SET {change} WHERE dead_letter_id = '{first}'"
+        ))
+        .await;
+        command(&db, &[letter], &["--dry-run"])
+            .run()
+            .expect_status(0);
         let output = command(&db, &[letter], &["--dry-run"]).run();
         assert_eq!(output.json()["data"][0]["result"], "pending", "{change}");
         db.execute(&format!(
@@ -439,13 +637,15 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["result"], "pending");
     done(&db, letter, &["--again"]);
     // The service deletes recovered dead letters after days; our records still know.
-    db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox").await;
+    db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox")
+        .await;
     let letter = db.insert(dead()).await;
     refused(&db, letter, &[], "died-again");
 }
 
 async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
-    let letter = DeadLetter::outbox().metadata(json!({"scheduleId": "s-1", "deliveryGuarantee": 1}));
+    let letter =
+        DeadLetter::outbox().metadata(json!({"scheduleId": "s-1", "deliveryGuarantee": 1}));
     let letter = db.insert(letter).await;
     let others = [
         OUT_OF_ORDER,
@@ -456,7 +656,13 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
         "--supersede-older",
     ];
     let item = refused(&db, letter, &others, "at-most-once");
-    assert!(item["message"].as_str().unwrap().contains("--break-at-most-once"), "{item}");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains("--break-at-most-once"),
+        "{item}"
+    );
     done(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
@@ -465,28 +671,50 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     refused(&db, letter, &[], "given-up");
     assert_eq!(db.checksum_wh_tables().await, before);
-    let records: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit").await;
+    let records: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.audit")
+        .await;
     assert_eq!(records, 1);
     // A dry run changes nothing either, and leaves no record.
-    command(&db, &[letter], &["--dry-run", "--override-disposition"]).run().expect_status(0);
+    command(&db, &[letter], &["--dry-run", "--override-disposition"])
+        .run()
+        .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit").await, 1);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
+            .await,
+        1
+    );
 }
 
 async fn an_unknown_id_among_good_ones_is_partial(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
-    let output = command(&db, &[letter, Uuid::now_v7()], &[]).run().expect_status(3);
+    let output = command(&db, &[letter, Uuid::now_v7()], &[])
+        .run()
+        .expect_status(3);
     let json = output.json();
-    assert_eq!((json["summary"]["done"].clone(), json["summary"]["failed"].clone()), (json!(1), json!(1)));
+    assert_eq!(
+        (
+            json["summary"]["done"].clone(),
+            json["summary"]["failed"].clone()
+        ),
+        (json!(1), json!(1))
+    );
     assert_eq!(json["data"][1]["code"], "not-found");
 }
 
 async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::alone().source(message)).await;
-    let json = command(&db, &[letter, message], &[]).run().expect_status(3).json();
+    let json = command(&db, &[letter, message], &[])
+        .run()
+        .expect_status(3)
+        .json();
     assert_eq!(
-        (json["data"][0]["result"].as_str(), json["data"][1]["code"].as_str()),
+        (
+            json["data"][0]["result"].as_str(),
+            json["data"][1]["code"].as_str()
+        ),
         (Some("done"), Some("twice"))
     );
     assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
@@ -495,8 +723,15 @@ async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
-    db.insert(Row::stored_event(stream, 1).id(event).column("commit_sequence", json!(null))).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;
+    db.insert(
+        Row::stored_event(stream, 1)
+            .id(event)
+            .column("commit_sequence", json!(null)),
+    )
+    .await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await;
     let item = done(&db, letter, &[OUT_OF_ORDER]);
     screens.add_text("warnings", &item["warnings"]);
 }
@@ -509,9 +744,25 @@ async fn a_message_that_is_not_dead_is_told_where_it_is(db: TestDatabase) {
 }
 
 async fn dlq_replay_is_the_same_command(db: TestDatabase) {
-    let letters = [db.insert(DeadLetter::alone()).await, db.insert(DeadLetter::alone()).await];
-    let words = ["dlq", "replay", "-", "--reason", "the cause is mended", "--yes", "-o", "ids"];
+    let letters = [
+        db.insert(DeadLetter::alone()).await,
+        db.insert(DeadLetter::alone()).await,
+    ];
+    let words = [
+        "dlq",
+        "replay",
+        "-",
+        "--reason",
+        "the cause is mended",
+        "--yes",
+        "-o",
+        "ids",
+    ];
     let ids = letters.map(|id| id.to_string()).join("\n");
-    let output = Whizbang::new(&db).args(words).stdin(ids.clone()).run().expect_status(0);
+    let output = Whizbang::new(&db)
+        .args(words)
+        .stdin(ids.clone())
+        .run()
+        .expect_status(0);
     assert_eq!(output.stdout.trim(), ids);
 }

@@ -27,7 +27,8 @@ on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
 /// A dead outbox event of `stream` with version 1; gives its dead letter.
 async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
     db.insert(Row::stored_event(stream, 1).id(id)).await;
-    db.insert(DeadLetter::outbox().source(id).stream(stream)).await
+    db.insert(DeadLetter::outbox().source(id).stream(stream))
+        .await
 }
 
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
@@ -37,7 +38,10 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     let item = refused(&db, letter, &[], "out-of-order");
     screens.add_text("message", &item["message"]);
-    assert_eq!(done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"], "yes");
+    assert_eq!(
+        done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"],
+        "yes"
+    );
 }
 
 async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
@@ -46,8 +50,12 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::outbox().id(second).stream(stream)).await;
     db.insert(Row::stored_event(stream, 3).id(third)).await;
-    db.insert(DeadLetter::outbox().source(third).stream(stream)).await;
-    assert_eq!(done(&db, letter, &["--allow-lossy"])["after"]["later_ran"], "no");
+    db.insert(DeadLetter::outbox().source(third).stream(stream))
+        .await;
+    assert_eq!(
+        done(&db, letter, &["--allow-lossy"])["after"]["later_ran"],
+        "no"
+    );
 }
 
 async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
@@ -55,7 +63,13 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
-    db.insert(Row::outbox().id(second).stream(stream).leased_by(instance, "5m")).await;
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .leased_by(instance, "5m"),
+    )
+    .await;
     refused(&db, letter, &["--allow-lossy"], "out-of-order");
 }
 
@@ -65,7 +79,13 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::gone_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
-    db.insert(Row::outbox().id(second).stream(stream).leased_by(instance, "5m")).await;
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .leased_by(instance, "5m"),
+    )
+    .await;
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
     screens.add_text("message", &item["message"]);
     // The cursor of a projection tells all the same.
@@ -73,9 +93,13 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, None)).await;
-    let later = Row::perspective_event().stream(stream).event(second.max(before));
+    let later = Row::perspective_event()
+        .stream(stream)
+        .event(second.max(before));
     db.insert(later.leased_by(instance, "5m")).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(first)).await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(first))
+        .await;
     assert_eq!(done(&db, letter, &[])["after"]["later_ran"], "no");
 }
 
@@ -85,10 +109,19 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     let letter = dead_event(&db, first, stream).await;
     // A recovered row is not flagged as an event, but the event store has it.
     db.insert(Row::stored_event(stream, 2).id(second)).await;
-    db.insert(Row::outbox().id(second).stream(stream).column("is_event", false)).await;
-    let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"]).run().expect_status(0);
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .column("is_event", false),
+    )
+    .await;
+    let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
+        .run()
+        .expect_status(0);
     assert!(!dry.stderr.contains(OUT_OF_ORDER), "{}", dry.stderr);
-    db.insert(Row::outbox().stream(stream).column("is_event", false)).await;
+    db.insert(Row::outbox().stream(stream).column("is_event", false))
+        .await;
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
     screens.add_text("message", &item["message"]);
 }
@@ -96,12 +129,30 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
     let item = refused(&db, letter, &[], "order-unknown");
-    assert!(item["message"].as_str().unwrap().contains("--allow-out-of-order"), "{item}");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains("--allow-out-of-order"),
+        "{item}"
+    );
     // A dry run lists the flag and exits 0.
-    let dry = command(&db, &[letter], &["--dry-run"]).run().expect_status(0);
-    assert!(dry.stderr.contains("--allow-out-of-order"), "{}", dry.stderr);
+    let dry = command(&db, &[letter], &["--dry-run"])
+        .run()
+        .expect_status(0);
+    assert!(
+        dry.stderr.contains("--allow-out-of-order"),
+        "{}",
+        dry.stderr
+    );
     // On a terminal a yes at the prompt is enough.
-    let words = ["replay", &letter.to_string(), "--reason", "the cause is mended"].map(str::to_owned);
+    let words = [
+        "replay",
+        &letter.to_string(),
+        "--reason",
+        "the cause is mended",
+    ]
+    .map(str::to_owned);
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
     terminal.expect("may have already run");
     terminal.expect("replay 1 of 1?");
@@ -109,9 +160,16 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     let output = terminal.finish();
     assert_eq!(output.status, 0, "{}", output.stdout);
     // The same holds for a filter.
-    db.insert(DeadLetter::outbox().destination("elsewhere")).await;
-    let words =
-        ["replay", "--destination", "elsewhere", "--reason", "the cause is mended"].map(str::to_owned);
+    db.insert(DeadLetter::outbox().destination("elsewhere"))
+        .await;
+    let words = [
+        "replay",
+        "--destination",
+        "elsewhere",
+        "--reason",
+        "the cause is mended",
+    ]
+    .map(str::to_owned);
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
     terminal.expect("1 more if you confirm");
     terminal.expect("replay 1 of 1?");
@@ -125,7 +183,9 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(first)).await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(first))
+        .await;
     let item = refused(&db, letter, &[], "out-of-order");
     screens.add_text("warnings", &item["warnings"]);
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -135,7 +195,9 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(first))).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(second)).await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(second))
+        .await;
     done(&db, letter, &[]);
 }
 
@@ -144,7 +206,10 @@ async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
     let mut letters = vec![(DeadLetter::alone(), "no-order")];
     if db.era() < Era::E {
         // An import has yet to be stored, so later events could have overtaken it.
-        letters.extend([(DeadLetter::inbox(), "no-order"), (DeadLetter::broker(), "no")]);
+        letters.extend([
+            (DeadLetter::inbox(), "no-order"),
+            (DeadLetter::broker(), "no"),
+        ]);
     }
 
     for (letter, later_ran) in letters {

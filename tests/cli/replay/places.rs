@@ -44,16 +44,29 @@ async fn apart(db: &TestDatabase, one: Uuid, other: Uuid) -> i64 {
 
 /// Inserts rows at `-10m` and `-5m`, leaving a gap where the second row was.
 async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stream: Uuid) {
-    db.insert(Row::outbox().id(first).stream(stream).at("-10m")).await;
+    db.insert(Row::outbox().id(first).stream(stream).at("-10m"))
+        .await;
     let gone = db.insert(Row::outbox().id(second).stream(stream)).await;
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{gone}'")).await;
-    db.insert(Row::outbox().id(third).stream(stream).at("-5m")).await;
+    db.execute(&format!(
+        "DELETE FROM wh_outbox WHERE message_id = '{gone}'"
+    ))
+    .await;
+    db.insert(Row::outbox().id(third).stream(stream).at("-5m"))
+        .await;
 }
 
 /// Inserts the dead letter of an event stored at `at`, with no before-image of its row.
-pub async fn dead_event(db: &TestDatabase, event: Uuid, stream: Uuid, version: i32, at: &str) -> Uuid {
-    db.insert(Row::stored_event(stream, version).id(event).at(at)).await;
-    db.insert(DeadLetter::outbox().source(event).stream(stream)).await
+pub async fn dead_event(
+    db: &TestDatabase,
+    event: Uuid,
+    stream: Uuid,
+    version: i32,
+    at: &str,
+) -> Uuid {
+    db.insert(Row::stored_event(stream, version).id(event).at(at))
+        .await;
+    db.insert(DeadLetter::outbox().source(event).stream(stream))
+        .await
 }
 
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
@@ -73,8 +86,10 @@ async fn a_recorded_place_is_free_again(db: TestDatabase) {
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     // Rows may be stored in another order than their ids were made in.
-    db.insert(Row::outbox().id(first).stream(stream).at("-10m")).await;
-    db.insert(Row::outbox().id(second).stream(stream).at("-20m")).await;
+    db.insert(Row::outbox().id(first).stream(stream).at("-10m"))
+        .await;
+    db.insert(Row::outbox().id(second).stream(stream).at("-20m"))
+        .await;
     let before = apart(&db, first, second).await;
     let letter = promote(&db, second);
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -98,7 +113,10 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [first]);
     assert!(worker.complete(WorkTable::Outbox, first).await);
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
-    db.execute(&format!("UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = '{second}'")).await;
+    db.execute(&format!(
+        "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = '{second}'"
+    ))
+    .await;
     let claimed = worker.claim(WorkTable::Outbox).await;
     assert!(claimed.contains(&second), "{claimed:?}");
     assert!(worker.complete(WorkTable::Outbox, second).await);
@@ -108,8 +126,18 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     // Facts §6.23: ids 10 ms apart, rows 50 ms later.
     let [first, second] = ids();
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().id(first).stream(stream).at("0s").failed("boom").scheduled_in("5m")).await;
-    let letter = db.insert(DeadLetter::outbox().source(second).stream(stream)).await;
+    db.insert(
+        Row::outbox()
+            .id(first)
+            .stream(stream)
+            .at("0s")
+            .failed("boom")
+            .scheduled_in("5m"),
+    )
+    .await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(second).stream(stream))
+        .await;
     done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert!(apart(&db, first, second).await > 0);
     let mut worker = Worker::start(&db).await;
@@ -122,15 +150,31 @@ async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uu
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     let time = "2026-01-05T10:00:00.000001Z";
-    db.insert(Row::outbox().id(first).stream(stream).at("2026-01-05T10:00:00.000000Z")).await;
-    db.insert(Row::outbox().id(third).stream(stream).at(time)).await;
-    let letter = db.insert(DeadLetter::outbox().source(second).stream(stream)).await;
-    (done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]), second, third)
+    db.insert(
+        Row::outbox()
+            .id(first)
+            .stream(stream)
+            .at("2026-01-05T10:00:00.000000Z"),
+    )
+    .await;
+    db.insert(Row::outbox().id(third).stream(stream).at(time))
+        .await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(second).stream(stream))
+        .await;
+    (
+        done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]),
+        second,
+        third,
+    )
 }
 
 async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestDatabase) {
     let (item, second, third) = replay_without_a_gap(&db).await;
-    assert_eq!((&item["after"]["placed"], apart(&db, second, third).await), (&json!("between"), 0));
+    assert_eq!(
+        (&item["after"]["placed"], apart(&db, second, third).await),
+        (&json!("between"), 0)
+    );
 }
 
 async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
@@ -145,8 +189,11 @@ async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase
     let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     let waiting = db.insert(Row::outbox().stream(stream).at("-5m")).await;
-    let random = Uuid::from_u128(0x0000_0000_0000_4000_8000_0000_0000_0000 | Uuid::now_v7().as_u128() >> 70);
-    let letter = db.insert(DeadLetter::outbox().source(random).stream(stream)).await;
+    let random =
+        Uuid::from_u128(0x0000_0000_0000_4000_8000_0000_0000_0000 | Uuid::now_v7().as_u128() >> 70);
+    let letter = db
+        .insert(DeadLetter::outbox().source(random).stream(stream))
+        .await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "tail");
     screens.add_text("warnings", &item["warnings"]);
@@ -157,7 +204,8 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     for id in [first, second, third] {
-        db.insert(Row::outbox().id(id).stream(stream).at("-5m")).await;
+        db.insert(Row::outbox().id(id).stream(stream).at("-5m"))
+            .await;
     }
     let letter = promote(&db, second);
     let item = done(&db, letter, &[OUT_OF_ORDER, "--at-tail"]);
@@ -168,32 +216,53 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
 async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     let all: [Uuid; 6] = ids();
     let stream = Uuid::now_v7();
-    for (id, age) in all.into_iter().zip(["-60m", "-50m", "-40m", "-30m", "-20m", "-10m"]) {
+    for (id, age) in all
+        .into_iter()
+        .zip(["-60m", "-50m", "-40m", "-30m", "-20m", "-10m"])
+    {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
     let dead: Vec<Uuid> = [4, 1, 2].map(|index| promote(&db, all[index])).to_vec();
     let output = command(&db, &dead, &[OUT_OF_ORDER]).run().expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
-    let order: Vec<Uuid> = db.scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox").await;
+    let order: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
+        .await;
     assert_eq!(order, all);
-    let distinct: i64 = db.scalar("SELECT count(DISTINCT created_at) FROM wh_outbox").await;
+    let distinct: i64 = db
+        .scalar("SELECT count(DISTINCT created_at) FROM wh_outbox")
+        .await;
     assert_eq!(distinct, 6);
 }
 
 async fn finished_rows_are_no_neighbours(db: TestDatabase) {
     let [first, second] = ids();
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().id(first).stream(stream).at("0s").processed("0s")).await;
-    let letter = db.insert(DeadLetter::outbox().source(second).stream(stream)).await;
-    assert_eq!(done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"])["after"]["placed"], "alone");
+    db.insert(
+        Row::outbox()
+            .id(first)
+            .stream(stream)
+            .at("0s")
+            .processed("0s"),
+    )
+    .await;
+    let letter = db
+        .insert(DeadLetter::outbox().source(second).stream(stream))
+        .await;
+    assert_eq!(
+        done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"])["after"]["placed"],
+        "alone"
+    );
 }
 
 async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     around_a_gap(&db, [first, second, third], stream).await;
-    db.execute("UPDATE wh_outbox SET coalesce_group = 'g', scheduled_for = now() + interval '1 minute'")
-        .await;
+    db.execute(
+        "UPDATE wh_outbox SET coalesce_group = 'g', scheduled_for = now() + interval '1 minute'",
+    )
+    .await;
     let letter = dead_event(&db, second, stream, 1, "-20m").await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
@@ -205,8 +274,12 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     let stream = Uuid::now_v7();
     let mut items = Vec::new();
     for (event, version) in events.into_iter().zip(1..) {
-        db.insert(Row::stored_event(stream, version).id(event)).await;
-        items.push(db.insert(Row::perspective_event().stream(stream).event(event)).await);
+        db.insert(Row::stored_event(stream, version).id(event))
+            .await;
+        items.push(
+            db.insert(Row::perspective_event().stream(stream).event(event))
+                .await,
+        );
     }
     let letter = promote(&db, items[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -223,7 +296,10 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().stream(Uuid::nil())).await;
     let item = done(&db, letter, &[]);
     assert_eq!(
-        (item["stream_id"].clone(), item["after"]["later_ran"].clone()),
+        (
+            item["stream_id"].clone(),
+            item["after"]["later_ran"].clone()
+        ),
         (json!(null), json!("no-order"))
     );
     let message: Uuid = serde_json::from_value(item["message_id"].clone()).unwrap();
@@ -233,11 +309,24 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
 async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().id(first).stream(stream).at("-infinity")).await;
-    db.insert(Row::outbox().id(second).stream(stream).at("294276-12-31T23:59:59Z")).await;
+    db.insert(Row::outbox().id(first).stream(stream).at("-infinity"))
+        .await;
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .at("294276-12-31T23:59:59Z"),
+    )
+    .await;
     let letter = promote(&db, second);
-    db.insert(Row::outbox().id(third).stream(stream).at("infinity")).await;
-    assert_eq!(done(&db, letter, &[OUT_OF_ORDER])["after"]["placed"], "between");
-    let order: Vec<Uuid> = db.scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox").await;
+    db.insert(Row::outbox().id(third).stream(stream).at("infinity"))
+        .await;
+    assert_eq!(
+        done(&db, letter, &[OUT_OF_ORDER])["after"]["placed"],
+        "between"
+    );
+    let order: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
+        .await;
     assert_eq!(order, [first, second, third]);
 }

@@ -33,7 +33,10 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone().source(message)).await;
     let commands: Vec<_> = (0..4).map(|_| command(&db, &[letter], &[])).collect();
     let running: Vec<_> = commands.iter().map(|command| command.spawn()).collect();
-    let mut statuses: Vec<i32> = running.into_iter().map(|running| running.wait().status).collect();
+    let mut statuses: Vec<i32> = running
+        .into_iter()
+        .map(|running| running.wait().status)
+        .collect();
     statuses.sort_unstable();
     assert_eq!(statuses, [0, 6, 6, 6]);
     assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
@@ -53,14 +56,28 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
     }
     let commands: Vec<_> = letters
         .iter()
-        .map(|&letter| command(&db, &[letter], &[OUT_OF_ORDER, "--allow-lossy", "--lock-timeout", "20s"]))
+        .map(|&letter| {
+            command(
+                &db,
+                &[letter],
+                &[OUT_OF_ORDER, "--allow-lossy", "--lock-timeout", "20s"],
+            )
+        })
         .collect();
     let running: Vec<_> = commands.iter().map(|command| command.spawn()).collect();
-    let outputs: Vec<_> = running.into_iter().map(|running| running.wait().expect_status(0)).collect();
-    let order: Vec<Uuid> =
-        db.scalar("SELECT array_agg(message_id ORDER BY created_at, message_id) FROM wh_outbox").await;
+    let outputs: Vec<_> = running
+        .into_iter()
+        .map(|running| running.wait().expect_status(0))
+        .collect();
+    let order: Vec<Uuid> = db
+        .scalar("SELECT array_agg(message_id ORDER BY created_at, message_id) FROM wh_outbox")
+        .await;
     if db.era() < Era::D {
-        assert_eq!(db.scalar::<i64>("SELECT count(DISTINCT created_at) FROM wh_outbox").await, 5);
+        assert_eq!(
+            db.scalar::<i64>("SELECT count(DISTINCT created_at) FROM wh_outbox")
+                .await,
+            5
+        );
     }
     assert_eq!(order[0], all[0]);
     // Whoever came late may have found no gap left, and says so; the others are in order.
@@ -78,13 +95,22 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
     let letter = db.insert(DeadLetter::alone()).await;
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
-    service.execute(sqlx::AssertSqlSafe(format!("SELECT recover_dead_letter('{letter}')"))).await.unwrap();
+    service
+        .execute(sqlx::AssertSqlSafe(format!(
+            "SELECT recover_dead_letter('{letter}')"
+        )))
+        .await
+        .unwrap();
     let command = command(&db, &[letter], &["--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
     let output = running.wait().expect_status(6);
-    let code = if db.era() >= Era::E { "already-back" } else { "recovered" };
+    let code = if db.era() >= Era::E {
+        "already-back"
+    } else {
+        "recovered"
+    };
     assert_eq!(output.json()["data"][0]["code"], code);
     assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
@@ -106,7 +132,13 @@ async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase)
     let letter = db.insert(DeadLetter::alone().source(message)).await;
     let mut worker = Worker::start(&db).await;
     done(&db, letter, &[]);
-    assert!(worker.recover_due(10).await.iter().all(|(_, recovered)| !recovered));
+    assert!(
+        worker
+            .recover_due(10)
+            .await
+            .iter()
+            .all(|(_, recovered)| !recovered)
+    );
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
     assert!(worker.complete(WorkTable::Outbox, message).await);
     assert_eq!(worker.recover_due(10).await, Vec::new());
@@ -116,20 +148,34 @@ async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase)
 async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await;
     // The same item under another work id, not committed yet: the plan cannot see it.
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
-    Row::perspective_event().stream(stream).event(event).insert(&mut service).await;
+    Row::perspective_event()
+        .stream(stream)
+        .event(event)
+        .insert(&mut service)
+        .await;
     let command = command(&db, &[letter], &[OUT_OF_ORDER, "--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
     let output = running.wait().expect_status(6);
-    let code = if db.era() >= Era::E { "server-refused" } else { "moved" };
+    let code = if db.era() >= Era::E {
+        "server-refused"
+    } else {
+        "moved"
+    };
     assert_eq!(output.json()["data"][0]["code"], code);
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 0);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events").await, 1);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events")
+            .await,
+        1
+    );
     refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
@@ -137,7 +183,10 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
-    service.execute("SELECT FROM wh_dead_letters FOR UPDATE").await.unwrap();
+    service
+        .execute("SELECT FROM wh_dead_letters FOR UPDATE")
+        .await
+        .unwrap();
     let output = command(&db, &[letter], &["--lock-timeout", "100ms"]).run();
     output.expect_status(6);
     service.execute("ROLLBACK").await.unwrap();
@@ -148,12 +197,21 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     let (bad, good) = (Uuid::now_v7(), Uuid::now_v7());
     let bad_letter = db.insert(DeadLetter::outbox().source(bad)).await;
     let good_letter = db.insert(DeadLetter::outbox().source(good)).await;
-    db.execute(&format!("ALTER TABLE wh_outbox ADD CHECK (message_id <> '{bad}')")).await;
-    let json = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER]).run().expect_status(3).json();
+    db.execute(&format!(
+        "ALTER TABLE wh_outbox ADD CHECK (message_id <> '{bad}')"
+    ))
+    .await;
+    let json = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
+        .run()
+        .expect_status(3)
+        .json();
     assert_eq!(json["data"][0]["code"], "server-refused", "{json}");
     assert_eq!(json["data"][1]["result"], "done", "{json}");
     assert_eq!(dead_letter(&db, bad_letter).await["recovery_status"], 0);
-    assert_eq!(dead_letter(&db, good_letter).await["recovery_status"], db.era().status_once_back());
+    assert_eq!(
+        dead_letter(&db, good_letter).await["recovery_status"],
+        db.era().status_once_back()
+    );
 }
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
@@ -162,7 +220,10 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     db.insert(Row::active_stream(stream, Some(instance))).await;
     let letter = db.insert(DeadLetter::outbox().stream(stream)).await;
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
-    listener.listen(&format!("wh_work_i_{instance}")).await.unwrap();
+    listener
+        .listen(&format!("wh_work_i_{instance}"))
+        .await
+        .unwrap();
     done(&db, letter, &[OUT_OF_ORDER]);
     let ring = tokio::time::timeout(Duration::from_secs(10), async {
         loop {

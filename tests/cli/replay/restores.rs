@@ -36,13 +36,25 @@ on_eras!(
 );
 
 async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
-    let row_in = Row::outbox().failed("boom").attempts(10).status(32_771).at("-2h").column("flags", 8);
-    let row_in = if db.era() >= Era::D { row_in.column("priority", 40) } else { row_in };
+    let row_in = Row::outbox()
+        .failed("boom")
+        .attempts(10)
+        .status(32_771)
+        .at("-2h")
+        .column("flags", 8);
+    let row_in = if db.era() >= Era::D {
+        row_in.column("priority", 40)
+    } else {
+        row_in
+    };
     let id = db.insert(row_in).await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
     // From era E on the message keeps its own.
     let lowered = if db.era() >= Era::E { 40 } else { 250 };
-    for (flags, priority) in [(&[OUT_OF_ORDER][..], lowered), (&[OUT_OF_ORDER, "--restore-priority"], 40)] {
+    for (flags, priority) in [
+        (&[OUT_OF_ORDER][..], lowered),
+        (&[OUT_OF_ORDER, "--restore-priority"], 40),
+    ] {
         let letter = promote(&db, id);
         let item = done(&db, letter, flags);
         assert_eq!(item["lost"], json!([]), "{item}");
@@ -63,16 +75,30 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         // The second time the row begins from what the first replay left.
         assert_eq!(differing(&before, &after), expected);
         assert_eq!(after["status"], if db.era() >= Era::E { 1 } else { 3 });
-        assert_eq!((after["attempts"].clone(), after["error"].clone()), (json!(0), Value::Null));
+        assert_eq!(
+            (after["attempts"].clone(), after["error"].clone()),
+            (json!(0), Value::Null)
+        );
         if db.era() >= Era::D && priority == 250 {
-            db.execute(&format!("UPDATE wh_outbox SET priority = 40 WHERE message_id = '{id}'")).await;
+            db.execute(&format!(
+                "UPDATE wh_outbox SET priority = 40 WHERE message_id = '{id}'"
+            ))
+            .await;
         }
-        db.execute(&format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'")).await;
+        db.execute(&format!(
+            "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+        ))
+        .await;
     }
 }
 
 async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
-    let row_in = Row::inbox().failed("boom").attempts(10).status(32_771).at("-2h").column("flags", 8);
+    let row_in = Row::inbox()
+        .failed("boom")
+        .attempts(10)
+        .status(32_771)
+        .at("-2h")
+        .column("flags", 8);
     let id = db.insert(row_in.column("source_commit_sequence", 77)).await;
     let before = inbox_row(&db, id).await;
     let letter = promote(&db, id);
@@ -89,8 +115,15 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
-    let row_in = Row::perspective_event().stream(stream).event(event).failed("boom").attempts(10).at("-2h");
-    let id = db.insert(row_in.failures(10).column("partition_number", 17)).await;
+    let row_in = Row::perspective_event()
+        .stream(stream)
+        .event(event)
+        .failed("boom")
+        .attempts(10)
+        .at("-2h");
+    let id = db
+        .insert(row_in.failures(10).column("partition_number", 17))
+        .await;
     let table = WorkTable::Perspective;
     let before = row(&db, table.name(), table.key(), id).await;
     let letter = promote(&db, id);
@@ -102,7 +135,11 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     }
     if db.era() >= Era::E {
         // The service recreates the row with a partition, a version and a link to its dead letter.
-        expected.extend(["created_at", "partition_number", "recovered_from_dead_letter_id"]);
+        expected.extend([
+            "created_at",
+            "partition_number",
+            "recovered_from_dead_letter_id",
+        ]);
         // In E+, a trigger gave the original row its version too.
         expected.extend((db.era() == Era::E).then_some("stream_version"));
     } else {
@@ -116,7 +153,11 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
 
 async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let row_in = Row::outbox().scheduled_in("1h").failed("boom");
-    let row_in = if db.era() == Era::B { row_in } else { row_in.column("coalesce_group", "burst") };
+    let row_in = if db.era() == Era::B {
+        row_in
+    } else {
+        row_in.column("coalesce_group", "burst")
+    };
     let id = db.insert(row_in).await;
     promote(&db, id);
     done(&db, id, &[OUT_OF_ORDER]);
@@ -142,8 +183,22 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
     }
     for row in kept {
         let id = db.insert(row).await;
-        let words = ["promote", "--reason", "test", "--yes", "--generation", "1.0.0", "-o", "json"];
-        let output = Whizbang::new(&db).args(words).args([id.to_string()]).run().expect_status(0).json();
+        let words = [
+            "promote",
+            "--reason",
+            "test",
+            "--yes",
+            "--generation",
+            "1.0.0",
+            "-o",
+            "json",
+        ];
+        let output = Whizbang::new(&db)
+            .args(words)
+            .args([id.to_string()])
+            .run()
+            .expect_status(0)
+            .json();
         screens.add_text("promote", &output["data"][0]["warnings"]);
         screens.add_text("replay", &done(&db, id, &[OUT_OF_ORDER])["warnings"]);
     }
@@ -151,8 +206,12 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
 
 async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
-        for (metadata, scope) in [("null", Some("null")), ("null", None), ("{}", Some("null")), ("{}", None)]
-        {
+        for (metadata, scope) in [
+            ("null", Some("null")),
+            ("null", None),
+            ("{}", Some("null")),
+            ("{}", None),
+        ] {
             let id = db.insert(table.row().failed("boom")).await;
             let name = table.name();
             let scope_sql = scope.map_or("NULL".to_owned(), |scope| format!("'{scope}'"));
@@ -163,7 +222,10 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             promote(&db, id);
             if db.era() >= Era::E && metadata == "null" {
                 // The service's function treats it as missing. We detect that and change nothing.
-                assert_eq!(replay(&db, id, &[OUT_OF_ORDER]).json()["data"][0]["code"], "server-refused");
+                assert_eq!(
+                    replay(&db, id, &[OUT_OF_ORDER]).json()["data"][0]["code"],
+                    "server-refused"
+                );
                 continue;
             }
             let item = done(&db, id, &[OUT_OF_ORDER]);
@@ -175,34 +237,53 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             .fetch_one(&mut db.connect().await)
             .await
             .unwrap();
-            assert_eq!(after, (metadata.to_owned(), scope.map(str::to_owned)), "{name}");
+            assert_eq!(
+                after,
+                (metadata.to_owned(), scope.map(str::to_owned)),
+                "{name}"
+            );
         }
     }
     // From the event store, where nothing of ours was there before.
     let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(message)).await;
-    db.execute(&format!("UPDATE wh_event_store SET scope = 'null' WHERE event_id = '{message}'")).await;
-    db.insert(DeadLetter::outbox().source(message).stream(stream)).await;
+    db.execute(&format!(
+        "UPDATE wh_event_store SET scope = 'null' WHERE event_id = '{message}'"
+    ))
+    .await;
+    db.insert(DeadLetter::outbox().source(message).stream(stream))
+        .await;
     done(&db, message, &[]);
-    let scope: Option<String> =
-        db.scalar(&format!("SELECT scope::text FROM wh_outbox WHERE message_id = '{message}'")).await;
+    let scope: Option<String> = db
+        .scalar(&format!(
+            "SELECT scope::text FROM wh_outbox WHERE message_id = '{message}'"
+        ))
+        .await;
     assert_eq!(scope.as_deref(), (db.era() < Era::E).then_some("null"));
 }
 
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
-    let event = Row::stored_event(stream, 1).id(message).scope(json!({"t": "acme", "u": "u-7001"}));
+    let event = Row::stored_event(stream, 1)
+        .id(message)
+        .scope(json!({"t": "acme", "u": "u-7001"}));
     let whole = json!({"p": {"from": "the store"}, "h": []});
-    db.insert(event.column("flags", 9).body(whole.clone())).await;
+    db.insert(event.column("flags", 9).body(whole.clone()))
+        .await;
     let letter = DeadLetter::outbox().source(message).stream(stream);
-    let letter = db.insert(letter.column("envelope", json!({"metadata": {"hops": 2}}))).await;
+    let letter = db
+        .insert(letter.column("envelope", json!({"metadata": {"hops": 2}})))
+        .await;
     let item = done(&db, letter, &[]);
     assert_eq!(item["after"]["restored_from"], "event-store");
     screens.add_text("warnings", &item["warnings"]);
     let after = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(after["scope"], json!({"t": "acme", "u": "u-7001"}));
-    assert_eq!((after["flags"].clone(), after["is_event"].clone()), (json!(9), json!(true)));
+    assert_eq!(
+        (after["flags"].clone(), after["is_event"].clone()),
+        (json!(9), json!(true))
+    );
     assert_eq!(after["event_data"], whole);
     assert_eq!(after["metadata"], json!({"hops": 2}));
 }
@@ -215,9 +296,14 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     let mut letters = Vec::new();
     for message in [moved, inline] {
         let stream = Uuid::now_v7();
-        db.insert(Row::stored_event(stream, 1).id(message).body(whole.clone())).await;
+        db.insert(Row::stored_event(stream, 1).id(message).body(whole.clone()))
+            .await;
         let letter = DeadLetter::outbox().source(message).stream(stream);
-        letters.push((message, db.insert(letter.column("envelope", json!({"metadata": {}}))).await));
+        letters.push((
+            message,
+            db.insert(letter.column("envelope", json!({"metadata": {}})))
+                .await,
+        ));
     }
     db.execute(&format!(
         "ALTER TABLE wh_event_store ADD COLUMN event_data jsonb;
@@ -227,27 +313,44 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
     .await;
     for (message, letter) in letters {
         done(&db, letter, &[]);
-        assert_eq!(row(&db, "wh_outbox", "message_id", message).await["event_data"], whole);
+        assert_eq!(
+            row(&db, "wh_outbox", "message_id", message).await["event_data"],
+            whole
+        );
     }
 }
 
 async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
     // What the service's own recovery put back tells nothing.
-    db.insert(Row::outbox().column("envelope_type", "recovered").column("is_event", false)).await;
+    db.insert(
+        Row::outbox()
+            .column("envelope_type", "recovered")
+            .column("is_event", false),
+    )
+    .await;
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     let item = done(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(item["lost"], json!(["flags", "status", "created_at"]));
     let after = row(&db, "wh_outbox", "message_id", message).await;
-    assert_eq!((&after["envelope_type"], &after["scope"]["t"]), (&json!(ENVELOPE_TYPE), &json!("acme")));
+    assert_eq!(
+        (&after["envelope_type"], &after["scope"]["t"]),
+        (&json!(ENVELOPE_TYPE), &json!("acme"))
+    );
 }
 
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::earlier_event_of_the_type()).await;
     let mut screens = Screens::per_era();
-    let letter = |name: &str| DeadLetter::inbox().source(Uuid::now_v7()).message_type(name);
-    let (event, unknown) =
-        (db.insert(letter(MESSAGE_TYPE)).await, db.insert(letter("Shop.Ship, Shop")).await);
+    let letter = |name: &str| {
+        DeadLetter::inbox()
+            .source(Uuid::now_v7())
+            .message_type(name)
+    };
+    let (event, unknown) = (
+        db.insert(letter(MESSAGE_TYPE)).await,
+        db.insert(letter("Shop.Ship, Shop")).await,
+    );
     let replayed = done(&db, event, &[]);
     assert_eq!(replayed["after"]["inferred"], json!(["flags", "is_event"]));
     screens.add_text("warnings", &replayed["warnings"]);
@@ -259,7 +362,9 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
         // No hop names the tenant.
-        let letter = table.dead_letter().column("envelope", json!({"event_data": {"p": {}}, "metadata": {}}));
+        let letter = table
+            .dead_letter()
+            .column("envelope", json!({"event_data": {"p": {}}, "metadata": {}}));
         let letter = db.insert(letter).await;
         refused(&db, letter, &[OUT_OF_ORDER], "scope-lost");
         done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
@@ -277,7 +382,9 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
             .await;
         done(&db, id, &[]);
         let kept_now: bool = db
-            .scalar(&format!("SELECT received_at = '{before}' FROM wh_inbox WHERE message_id = '{id}'"))
+            .scalar(&format!(
+                "SELECT received_at = '{before}' FROM wh_inbox WHERE message_id = '{id}'"
+            ))
             .await;
         assert_eq!(kept_now, kept, "{age}");
         let fresh: bool = db
@@ -307,13 +414,18 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
         "[]".to_owned(),
         format!(r#"{{"large": "{}"}}"#, "x".repeat(4 * 1024 * 1024)),
     ];
-    for (table, letter) in [("wh_outbox", DeadLetter::outbox()), ("wh_inbox", DeadLetter::broker())] {
+    for (table, letter) in [
+        ("wh_outbox", DeadLetter::outbox()),
+        ("wh_inbox", DeadLetter::broker()),
+    ] {
         for body in &bodies {
             if db.era() >= Era::E && (table == "wh_inbox" || body == "null") {
                 continue; // By the service alone, and to its own function a body of JSON null is none.
             }
             let message = Uuid::now_v7();
-            let id = db.insert(letter.clone().id(Uuid::now_v7()).source(message)).await;
+            let id = db
+                .insert(letter.clone().id(Uuid::now_v7()).source(message))
+                .await;
             let mut connection = db.connect().await;
             sqlx::query(
                 "UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', $2::text::jsonb, 'metadata', $2::text::jsonb)

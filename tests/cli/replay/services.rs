@@ -52,10 +52,27 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
             .await;
         }
     }
-    let words =
-        ["promote", "--schema", schema, "--reason", "test", "--yes", "--generation", "1", "-o", "json"];
-    let output = Whizbang::new(db).args(words).args([message.to_string()]).run().expect_status(0);
-    (message, serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap())
+    let words = [
+        "promote",
+        "--schema",
+        schema,
+        "--reason",
+        "test",
+        "--yes",
+        "--generation",
+        "1",
+        "-o",
+        "json",
+    ];
+    let output = Whizbang::new(db)
+        .args(words)
+        .args([message.to_string()])
+        .run()
+        .expect_status(0);
+    (
+        message,
+        serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap(),
+    )
 }
 
 /// Copies a dead letter to the other service, as happened when services stopped sharing the table of era B.
@@ -80,10 +97,16 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
         copy(&db, letter, BILLING, SCHEMA).await;
         let before = db.checksum_wh_tables().await;
         for id in [letter, message] {
-            let everything =
-                [OUT_OF_ORDER, "--assume-own", "--allow-lossy", "--again", "--override-disposition"];
+            let everything = [
+                OUT_OF_ORDER,
+                "--assume-own",
+                "--allow-lossy",
+                "--again",
+                "--override-disposition",
+            ];
             let item = refused(&db, id, &everything, "foreign");
-            let expected = format!("it belongs to another service: promoted in service '{BILLING}'");
+            let expected =
+                format!("it belongs to another service: promoted in service '{BILLING}'");
             assert_eq!(item["message"], json!(expected), "{table:?}");
         }
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
@@ -100,6 +123,9 @@ async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
         if db.era() != Era::B {
             assert!(item["warnings"].to_string().contains(BILLING), "{item}");
         }
-        assert_eq!(dead_letter(&db, letter).await["recovery_status"], db.era().status_once_back());
+        assert_eq!(
+            dead_letter(&db, letter).await["recovery_status"],
+            db.era().status_once_back()
+        );
     }
 }

@@ -60,12 +60,22 @@ async fn an_operator_can_check_replay_and_repair() {
     let db = database().await;
     let operator = Role::new(&db, CONFIG, OPERATOR).await;
     assert_eq!(operator.complaints(), [] as [Value; 0]);
-    operator.run(&["invariant", "check", "charged-twice"]).expect_status(0);
+    operator
+        .run(&["invariant", "check", "charged-twice"])
+        .expect_status(0);
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     operator
-        .change(&["replay", "--assume-own", "--allow-lossy", "--allow-out-of-order", &letter])
+        .change(&[
+            "replay",
+            "--assume-own",
+            "--allow-lossy",
+            "--allow-out-of-order",
+            &letter,
+        ])
         .expect_status(0);
-    operator.change(&["saga", "compensate", SAGA]).expect_status(0);
+    operator
+        .change(&["saga", "compensate", SAGA])
+        .expect_status(0);
     let repaired = r#"SELECT state || ' ' || (SELECT count(*) FROM billing."Refunds") FROM trips"#;
     assert_eq!(db.scalar::<String>(repaired).await, "COMPENSATED 1");
 }
@@ -74,20 +84,31 @@ async fn an_operator_can_check_replay_and_repair() {
 async fn a_reader_gets_only_what_the_queries_read() {
     let db = database().await;
     let reader = Role::new(&db, CONFIG, READER).await;
-    assert_eq!(reader.run(&["saga", "show", SAGA]).expect_status(0).json()["data"][0]["state"], "PAID");
+    assert_eq!(
+        reader.run(&["saga", "show", SAGA]).expect_status(0).json()["data"][0]["state"],
+        "PAID"
+    );
     let granted = format!(
         "SELECT string_agg(privilege_type || ' ' || table_name, ', ' ORDER BY table_name)
            FROM information_schema.table_privileges
           WHERE grantee = '{}' AND table_schema <> 'whizbang_operator' AND table_name NOT LIKE 'wh\\_%'",
         reader.name
     );
-    assert_eq!(db.scalar::<String>(&granted).await, "SELECT charges, SELECT ledger, SELECT open_trips");
+    assert_eq!(
+        db.scalar::<String>(&granted).await,
+        "SELECT charges, SELECT ledger, SELECT open_trips"
+    );
 }
 
 #[tokio::test]
 async fn doctor_prints_the_grants_that_a_new_saga_needs() {
     let db = database().await;
-    let operator = Role { config: CONFIG, ..Role::new(&db, "", OPERATOR).await };
+    let operator = Role {
+        config: CONFIG,
+        ..Role::new(&db, "", OPERATOR).await
+    };
     operator.follow_doctor();
-    operator.change(&["saga", "compensate", SAGA]).expect_status(0);
+    operator
+        .change(&["saga", "compensate", SAGA])
+        .expect_status(0);
 }

@@ -26,7 +26,12 @@ struct Role<'a> {
 impl<'a> Role<'a> {
     async fn without_grants(db: &'a TestDatabase, config: &'a str) -> Self {
         let (name, url) = db.create_role().await;
-        Self { db, name, url, config }
+        Self {
+            db,
+            name,
+            url,
+            config,
+        }
     }
 
     /// Does what `migrate grants | psql -1` does.
@@ -38,12 +43,21 @@ impl<'a> Role<'a> {
 
     fn printed_grants(&self, kind: &[&str]) -> String {
         let program = Whizbang::new(self.db).by_owner().config(self.config);
-        program.args(["migrate", "grants", "--role", &self.name]).args(kind).run().expect_status(0).stdout
+        program
+            .args(["migrate", "grants", "--role", &self.name])
+            .args(kind)
+            .run()
+            .expect_status(0)
+            .stdout
     }
 
     fn run(&self, args: &[&str]) -> Output {
         let program = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &self.url);
-        program.config(self.config).args(args).args(["-o", "json"]).run()
+        program
+            .config(self.config)
+            .args(args)
+            .args(["-o", "json"])
+            .run()
     }
 
     fn change(&self, args: &[&str]) -> Output {
@@ -54,12 +68,24 @@ impl<'a> Role<'a> {
     fn complaints(&self) -> Vec<Value> {
         let report = self.run(&["doctor"]).expect_status(0).json();
         let findings = report["data"].as_array().unwrap();
-        assert!(findings.iter().any(|finding| finding["check"] == "privileges"), "{report}");
-        let checks = ["era", "unknown-schema", "operator-schema", "functions", "privileges"];
+        assert!(
+            findings
+                .iter()
+                .any(|finding| finding["check"] == "privileges"),
+            "{report}"
+        );
+        let checks = [
+            "era",
+            "unknown-schema",
+            "operator-schema",
+            "functions",
+            "privileges",
+        ];
         let complains = |finding: &&Value| {
             // A check that a missing grant stops is a problem, whatever its name.
             finding["status"] == "problem"
-                || finding["status"] == "warning" && checks.iter().any(|check| finding["check"] == *check)
+                || finding["status"] == "warning"
+                    && checks.iter().any(|check| finding["check"] == *check)
         };
         findings.iter().filter(complains).cloned().collect()
     }
@@ -67,9 +93,13 @@ impl<'a> Role<'a> {
     /// Applies the GRANT statements that `doctor` prints, and checks that they are enough.
     fn follow_doctor(&self) {
         let complaints = self.complaints();
-        let remedies = complaints.iter().flat_map(|finding| finding["remedies"].as_array().unwrap());
-        let grants: Vec<&str> =
-            remedies.filter_map(Value::as_str).filter(|text| text.starts_with("GRANT ")).collect();
+        let remedies = complaints
+            .iter()
+            .flat_map(|finding| finding["remedies"].as_array().unwrap());
+        let grants: Vec<&str> = remedies
+            .filter_map(Value::as_str)
+            .filter(|text| text.starts_with("GRANT "))
+            .collect();
         assert!(!grants.is_empty(), "{complaints:#?}");
         self.db.psql(&grants.join("\n")).expect_status(0);
         assert_eq!(self.complaints(), [] as [Value; 0]);
@@ -77,7 +107,11 @@ impl<'a> Role<'a> {
 }
 
 fn warnings(output: &Output) -> Vec<&str> {
-    output.stderr.lines().filter(|line| line.starts_with("warning:")).collect()
+    output
+        .stderr
+        .lines()
+        .filter(|line| line.starts_with("warning:"))
+        .collect()
 }
 
 #[tokio::test]
@@ -87,7 +121,11 @@ async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
     for kind in [READER, OPERATOR, APPROVER] {
         let role = Role::new(&db, "", kind).await;
         assert_eq!(role.complaints(), [] as [Value; 0], "{kind:?}");
-        assert_eq!(warnings(&role.run(&["dlq", "list"]).expect_status(0)), [""; 0], "{kind:?}");
+        assert_eq!(
+            warnings(&role.run(&["dlq", "list"]).expect_status(0)),
+            [""; 0],
+            "{kind:?}"
+        );
     }
 }
 
@@ -104,9 +142,14 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
         ))
         .await;
         role.follow_doctor();
-        let writes =
-            format!("SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')");
-        assert_eq!(db.scalar::<bool>(&writes).await, kind == OPERATOR, "{kind:?}");
+        let writes = format!(
+            "SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')"
+        );
+        assert_eq!(
+            db.scalar::<bool>(&writes).await,
+            kind == OPERATOR,
+            "{kind:?}"
+        );
     }
 }
 
@@ -121,13 +164,21 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
     .await;
     db.insert(DeadLetter::outbox()).await;
     let operator = Role::new(&db, "", OPERATOR).await;
-    let planned = operator.change(&["dlq", "hold", "--all"]).expect_status(5).json();
+    let planned = operator
+        .change(&["dlq", "hold", "--all"])
+        .expect_status(5)
+        .json();
     let operation = planned["summary"]["operation_id"].as_str().unwrap();
 
-    let listed = Role::new(&db, "", READER).await.run(&["dlq", "list"]).expect_status(0);
+    let listed = Role::new(&db, "", READER)
+        .await
+        .run(&["dlq", "list"])
+        .expect_status(0);
     assert_eq!(listed.json()["data"].as_array().unwrap().len(), 1);
-    let approved =
-        Role::new(&db, "", APPROVER).await.change(&["operation", "approve", operation]).expect_status(0);
+    let approved = Role::new(&db, "", APPROVER)
+        .await
+        .change(&["operation", "approve", operation])
+        .expect_status(0);
     for output in [listed, approved] {
         let warnings = warnings(&output);
         assert!(
@@ -136,7 +187,10 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
         );
     }
     assert_eq!(
-        operator.change(&["operation", "apply", operation]).expect_status(0).json()["summary"]["done"],
+        operator
+            .change(&["operation", "apply", operation])
+            .expect_status(0)
+            .json()["summary"]["done"],
         1
     );
 }

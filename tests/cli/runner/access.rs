@@ -30,13 +30,30 @@ async fn a_requester_cannot_reach_another_service() {
     assert_eq!(submit(&team.requester, SCHEMA).await, Ok(()));
 
     for service in [BILLING, "nowhere", ""] {
-        assert_eq!(submit(&team.requester, service).await, refused(), "{service}");
+        assert_eq!(
+            submit(&team.requester, service).await,
+            refused(),
+            "{service}"
+        );
     }
 
-    team.db.execute(&format!("GRANT USAGE ON SCHEMA {BILLING} TO {role}")).await;
-    for table in ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters"] {
-        assert_eq!(submit(&team.requester, BILLING).await, refused(), "without {table}");
-        team.db.execute(&format!("GRANT SELECT ON {BILLING}.{table} TO {role}")).await;
+    team.db
+        .execute(&format!("GRANT USAGE ON SCHEMA {BILLING} TO {role}"))
+        .await;
+    for table in [
+        "wh_outbox",
+        "wh_inbox",
+        "wh_perspective_events",
+        "wh_dead_letters",
+    ] {
+        assert_eq!(
+            submit(&team.requester, BILLING).await,
+            refused(),
+            "without {table}"
+        );
+        team.db
+            .execute(&format!("GRANT SELECT ON {BILLING}.{table} TO {role}"))
+            .await;
     }
     assert_eq!(submit(&team.requester, BILLING).await, Ok(()));
 }
@@ -55,10 +72,13 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 
     assert_eq!(submit(&team.requester, SCHEMA).await, refused());
     team.request(&["dlq", "hold", "--all"]).expect_status(9);
-    team.request(&["dlq", "hold", "--all", "--partial-view"]).expect_status(9);
+    team.request(&["dlq", "hold", "--all", "--partial-view"])
+        .expect_status(9);
     assert_eq!(team.held().await, 0);
 
-    team.db.execute(&format!("ALTER ROLE {} BYPASSRLS", team.requester.name)).await;
+    team.db
+        .execute(&format!("ALTER ROLE {} BYPASSRLS", team.requester.name))
+        .await;
     team.request(&["dlq", "hold", "--all"]).expect_status(0);
     assert_eq!(team.held().await, 2);
 }
@@ -67,7 +87,9 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
 async fn grants_from_before_the_library_added_a_table_still_suffice() {
     let team = Team::new().await;
     let upgrade = template::upgrade(Shape::C, Shape::Complete);
-    team.db.execute(&format!("SET search_path = {SCHEMA}; {upgrade}")).await;
+    team.db
+        .execute(&format!("SET search_path = {SCHEMA}; {upgrade}"))
+        .await;
 
     assert_eq!(submit(&team.requester, SCHEMA).await, Ok(()));
 }
@@ -77,17 +99,24 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let released = async |file| {
         let (name, url) = db.create_role().await;
-        db.psql(&Release::THIRD.grants(file, &name)).expect_status(0);
+        db.psql(&Release::THIRD.grants(file, &name))
+            .expect_status(0);
         Role { name, url }
     };
     let requester = released("grants-requester.sql").await;
     let runner = released("grants-runner.sql").await;
-    let team = Team { db, config: String::new(), requester, runner };
+    let team = Team {
+        db,
+        config: String::new(),
+        requester,
+        runner,
+    };
     team.db.insert(DeadLetter::alone()).await;
     let _runner = team.start_runner().await;
 
     team.request(&["dlq", "hold", "--all"]).expect_status(0);
-    team.request(&["replay", "--status", "held"]).expect_status(0);
+    team.request(&["replay", "--status", "held"])
+        .expect_status(0);
     team.request(&["undo"]).expect_status(0);
     assert_eq!(team.held().await, 1);
 }
@@ -95,8 +124,19 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
 #[tokio::test]
 async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
     let db = TestDatabase::empty().await;
-    let migrate = ["migrate", "run", "--stand-alone", "--reason", "test", "--yes"];
-    crate::support::command::Whizbang::new(&db).by_owner().args(migrate).run().expect_status(0);
+    let migrate = [
+        "migrate",
+        "run",
+        "--stand-alone",
+        "--reason",
+        "test",
+        "--yes",
+    ];
+    crate::support::command::Whizbang::new(&db)
+        .by_owner()
+        .args(migrate)
+        .run()
+        .expect_status(0);
 
     let executable: Vec<bool> = db
         .scalar(

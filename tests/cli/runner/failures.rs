@@ -8,12 +8,15 @@ use crate::support::command::{Running, Whizbang};
 use crate::support::pooler::Pooler;
 use crate::support::row::Row;
 
-const OPEN: &str = "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
+const OPEN: &str =
+    "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
 
 /// Requests a slow replay of twelve new dead letters, and waits until it has started.
 async fn slow_replay(team: &Team) -> Running {
     team.dead_letters(12).await;
-    let args = ["replay", "--all", "--expect", "12", "--chunk", "1", "--rate", "5/s", "--yes", "-o", "json"];
+    let args = [
+        "replay", "--all", "--expect", "12", "--chunk", "1", "--rate", "5/s", "--yes", "-o", "json",
+    ];
     let requester = team.change(&args).spawn();
     team.db.until("SELECT count(*) > 1 FROM wh_outbox").await;
     requester
@@ -21,9 +24,17 @@ async fn slow_replay(team: &Team) -> Running {
 
 async fn each_was_replayed_once(team: &Team) {
     team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 12);
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        12
+    );
     let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
-    assert_eq!(team.db.scalar::<Vec<String>>(recorded).await, ["settled 12"]);
+    assert_eq!(
+        team.db.scalar::<Vec<String>>(recorded).await,
+        ["settled 12"]
+    );
     team.audit_log_is_intact();
 }
 
@@ -32,9 +43,20 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
     let team = Team::new().await;
     let id = team.dead_letters(1).await.remove(0);
     let output = team.request(&["dlq", "hold", &id]).expect_status(8);
-    assert!(output.stderr.contains("no runner is alive"), "{}", output.stderr);
-    team.change(&["dlq", "hold", &id, "--dry-run"]).run().expect_status(0);
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.requests").await, 0);
+    assert!(
+        output.stderr.contains("no runner is alive"),
+        "{}",
+        output.stderr
+    );
+    team.change(&["dlq", "hold", &id, "--dry-run"])
+        .run()
+        .expect_status(0);
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM whizbang_operator.requests")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -44,26 +66,47 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
     let id = team.dead_letters(1).await.remove(0);
     let requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
-    team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
-    assert!(requester.wait().expect_status(8).stderr.contains("nothing was changed"));
-    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    team.db
+        .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
+        .await;
+    assert!(
+        requester
+            .wait()
+            .expect_status(8)
+            .stderr
+            .contains("nothing was changed")
+    );
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0);
     assert_eq!(team.held().await, 0);
 }
 
 #[tokio::test]
 async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     let team = Team::new().await;
-    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    let once = || {
+        team.command(&team.runner, &["runner", "--once"])
+            .run()
+            .expect_status(0)
+    };
     assert_eq!(once().stderr, "");
     let ids = team.dead_letters(2).await;
     let late = team.change(&["dlq", "hold", &ids[0], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
-    let command: String = team.db.scalar("SELECT command::text FROM whizbang_operator.requests").await;
-    team.db.execute("UPDATE whizbang_operator.requests SET expires_at = now()").await;
+    let command: String = team
+        .db
+        .scalar("SELECT command::text FROM whizbang_operator.requests")
+        .await;
+    team.db
+        .execute("UPDATE whizbang_operator.requests SET expires_at = now()")
+        .await;
     assert!(late.wait().expect_status(8).stderr.contains("expired"));
     // As if its requester had gone away instead of withdrawing it.
     team.db
-        .execute(&format!("UPDATE whizbang_operator.requests SET state = 'waiting', command = '{command}'"))
+        .execute(&format!(
+            "UPDATE whizbang_operator.requests SET state = 'waiting', command = '{command}'"
+        ))
         .await;
     let in_time = team.change(&["dlq", "hold", &ids[1], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 2")).await;
@@ -79,7 +122,11 @@ async fn the_operation_continues_without_its_requester() {
     let requester = slow_replay(&team).await;
     requester.signal(Signal::SIGINT);
     let output = requester.wait().expect_status(130);
-    assert!(output.stderr.contains("the request stays with the runner"), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("the request stays with the runner"),
+        "{}",
+        output.stderr
+    );
     each_was_replayed_once(&team).await;
 }
 
@@ -88,10 +135,15 @@ async fn a_requester_can_stop_a_running_operation() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(30).await;
-    let args = ["dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes"];
+    let args = [
+        "dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes",
+    ];
     let requester = team.change(&args).spawn();
     team.db.until(&format!("SELECT ({HELD}) > 0")).await;
-    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let id: String = team
+        .db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await;
     team.request(&["operation", "cancel", &id]).expect_status(0);
     assert_ne!(requester.wait().status, 0);
     assert!(team.held().await < 30);
@@ -110,7 +162,11 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
                   WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests WHERE attempts = 1)";
     team.db.execute(silent).await;
     let summary = requester.wait().expect_status(0).json()["summary"].clone();
-    assert_eq!((summary["matched"].as_i64(), summary["done"].as_i64()), (Some(12), Some(12)), "{summary}");
+    assert_eq!(
+        (summary["matched"].as_i64(), summary["done"].as_i64()),
+        (Some(12), Some(12)),
+        "{summary}"
+    );
     each_was_replayed_once(&team).await;
 }
 
@@ -127,7 +183,11 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     team.db.execute(silent).await;
     // If it was frozen in the middle of a poll, that transaction has to end first.
     for _ in 0..20 {
-        if team.db.scalar::<bool>("SELECT attempts > 1 FROM whizbang_operator.requests").await {
+        if team
+            .db
+            .scalar::<bool>("SELECT attempts > 1 FROM whizbang_operator.requests")
+            .await
+        {
             break;
         }
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
@@ -156,11 +216,25 @@ async fn two_runners_execute_each_request_once() {
     let team = Team::new().await;
     let _runners = (team.start_runner().await, team.start_runner().await);
     let ids = team.dead_letters(10).await;
-    let requesters: Vec<Running> =
-        ids.iter().map(|id| team.change(&["replay", id, "--yes"]).spawn()).collect();
-    requesters.into_iter().for_each(|requester| drop(requester.wait().expect_status(0)));
-    assert_eq!(team.db.scalar::<i64>("SELECT sum(attempts) FROM whizbang_operator.requests").await, 10);
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 10);
+    let requesters: Vec<Running> = ids
+        .iter()
+        .map(|id| team.change(&["replay", id, "--yes"]).spawn())
+        .collect();
+    requesters
+        .into_iter()
+        .for_each(|requester| drop(requester.wait().expect_status(0)));
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT sum(attempts) FROM whizbang_operator.requests")
+            .await,
+        10
+    );
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        10
+    );
     team.audit_log_is_intact();
 }
 
@@ -185,9 +259,17 @@ async fn a_runner_works_through_a_transaction_pooler() {
     let runner = Whizbang::new(&team.db).args(["runner"]);
     // The pooler logs in with the operator's role.
     let operator = url::Url::parse(&team.db.operator_tcp_url()).unwrap();
-    team.db.execute(&format!("GRANT {} TO {}", team.runner.name, operator.username())).await;
+    team.db
+        .execute(&format!(
+            "GRANT {} TO {}",
+            team.runner.name,
+            operator.username()
+        ))
+        .await;
     let pooler = Pooler::new(&team.db);
-    let _runner = team.start(runner.env("WHIZBANG_DATABASE_URL", pooler.url())).await;
+    let _runner = team
+        .start(runner.env("WHIZBANG_DATABASE_URL", pooler.url()))
+        .await;
     let id = team.dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id]).expect_status(0);
     assert_eq!(team.held().await, 1);
@@ -196,7 +278,10 @@ async fn a_runner_works_through_a_transaction_pooler() {
 #[tokio::test]
 async fn a_runner_without_its_grants_says_which_it_needs() {
     let team = Team::new().await;
-    let output = team.command(&team.requester, &["runner"]).run().expect_status(9);
+    let output = team
+        .command(&team.requester, &["runner"])
+        .run()
+        .expect_status(9);
     assert!(output.stderr.contains("--runner"), "{}", output.stderr);
 }
 
@@ -213,13 +298,20 @@ async fn a_takeover_of_a_plan_does_not_start_another_canary() {
     let team = Team::new().await;
     team.dead_letters(6).await;
     let first = team.start_runner().await;
-    let plan = team.change(&["replay", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    let plan = team
+        .change(&["replay", "--all", "--plan-only", "-o", "ids"])
+        .run()
+        .expect_status(0)
+        .stdout;
     fail_the_canary_between_runners(&team, first, &["operation", "apply", plan.trim()]).await;
 }
 
 async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[&str]) {
     team.db.insert(Row::live_instance()).await;
-    let requester = team.change(change).args(["--canary", "2", "--canary-wait", "30s", "--yes"]).spawn();
+    let requester = team
+        .change(change)
+        .args(["--canary", "2", "--canary-wait", "30s", "--yes"])
+        .spawn();
     team.db.until("SELECT count(*) = 2 FROM wh_outbox").await;
     first.running.signal(Signal::SIGTERM);
     first.running.wait();
@@ -239,8 +331,16 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
     Whizbang::new(&team.db).args(fail).run().expect_status(0);
     let _second = team.start_runner().await;
     let output = requester.wait();
-    assert!(output.stderr.contains("2 of 2 messages failed again"), "{output:#?}");
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+    assert!(
+        output.stderr.contains("2 of 2 messages failed again"),
+        "{output:#?}"
+    );
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -250,12 +350,32 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     let requester = slow_replay(&team).await;
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
-    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let id: String = team
+        .db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await;
     let output = team.request(&["operation", "cancel", &id]).expect_status(8);
-    assert!(output.stderr.contains("no other runner will continue it"), "{}", output.stderr);
-    assert!(!requester.wait().expect_status(6).stderr.contains("nothing was changed"));
-    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
-    assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
+    assert!(
+        output.stderr.contains("no other runner will continue it"),
+        "{}",
+        output.stderr
+    );
+    assert!(
+        !requester
+            .wait()
+            .expect_status(6)
+            .stderr
+            .contains("nothing was changed")
+    );
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0);
+    assert!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await
+            < 12
+    );
 }
 
 #[tokio::test]
@@ -265,14 +385,34 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     let requester = slow_replay(&team).await;
     runner.running.signal(Signal::SIGKILL);
     runner.running.wait();
-    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let id: String = team
+        .db
+        .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+        .await;
     let cancel = team.change(&["operation", "cancel", &id]).spawn();
-    team.db.until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests").await;
-    team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
-    assert!(cancel.wait().expect_status(8).stderr.contains("no other runner will continue it"));
+    team.db
+        .until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests")
+        .await;
+    team.db
+        .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
+        .await;
+    assert!(
+        cancel
+            .wait()
+            .expect_status(8)
+            .stderr
+            .contains("no other runner will continue it")
+    );
     requester.wait().expect_status(6);
-    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
-    assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0);
+    assert!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await
+            < 12
+    );
     let states = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
     assert_eq!(team.db.scalar::<Vec<String>>(states).await, ["cancelled"]);
 }
@@ -282,18 +422,38 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
     team.dead_letters(2).await;
-    let plan =
-        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    let plan = team
+        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .run()
+        .expect_status(0)
+        .stdout;
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
-    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    let once = || {
+        team.command(&team.runner, &["runner", "--once"])
+            .run()
+            .expect_status(0)
+    };
     once();
-    let apply = team.change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"]).spawn();
+    let apply = team
+        .change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
+        .spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
-    team.request(&["operation", "cancel", plan.trim(), "--expect", "1"]).expect_status(6);
-    assert_eq!(team.db.scalar::<i64>(OPEN).await, 1, "a refused cancellation withdraws nothing");
+    team.request(&["operation", "cancel", plan.trim(), "--expect", "1"])
+        .expect_status(6);
+    assert_eq!(
+        team.db.scalar::<i64>(OPEN).await,
+        1,
+        "a refused cancellation withdraws nothing"
+    );
     let cancel = team.change(&["operation", "cancel", plan.trim()]).spawn();
-    assert!(apply.wait().expect_status(6).stderr.contains("was cancelled"));
+    assert!(
+        apply
+            .wait()
+            .expect_status(6)
+            .stderr
+            .contains("was cancelled")
+    );
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
     once();
     cancel.wait().expect_status(0);
@@ -306,8 +466,15 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         let (db, id) = repair::paid("PAID").await;
         let folder = tempfile::tempdir().unwrap();
         // The script runs until the test ends.
-        let wait = format!("while [ -d '{}' ]; do sleep 0.1; done", folder.path().display());
-        let team = Team::of(db, &repair::config("", &repair::script(folder.path(), &wait))).await;
+        let wait = format!(
+            "while [ -d '{}' ]; do sleep 0.1; done",
+            folder.path().display()
+        );
+        let team = Team::of(
+            db,
+            &repair::config("", &repair::script(folder.path(), &wait)),
+        )
+        .await;
         let first = team.start_runner().await;
         let command = match needs_approval {
             true => team.change(&["operation", "apply", &team.approved_compensation(&id).await]),
@@ -317,12 +484,17 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         let requester = command.spawn();
         repair::begun(folder.path()).await;
         first.running.signal(Signal::SIGKILL);
-        team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
+        team.db
+            .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
+            .await;
         let _second = team.start_runner().await;
         let said = requester.wait().expect_status(6).stderr;
         assert!(said.contains("stopped during the repair"), "{said}");
-        let next =
-            if needs_approval { "operation apply".to_owned() } else { format!("saga compensate {id}") };
+        let next = if needs_approval {
+            "operation apply".to_owned()
+        } else {
+            format!("saga compensate {id}")
+        };
         assert!(said.contains(&next) && !said.contains("--again"), "{said}");
         assert_eq!(repair::keys(folder.path()).len(), 1);
     }
@@ -337,12 +509,23 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
         team.db.insert(Row::outbox()).await;
     }
     let ids = team.dead_letters(17).await;
-    let paused =
-        |ids: &[String]| team.change(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"]).spawn();
+    let paused = |ids: &[String]| {
+        team.change(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
+            .spawn()
+    };
     let _requesters: Vec<Running> = ids[1..].chunks(2).map(paused).collect();
-    team.db.until(&format!("SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations")).await;
-    let id: String = team.db.scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations").await;
-    team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"]).run().expect_status(0);
+    team.db
+        .until(&format!(
+            "SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
+        ))
+        .await;
+    let id: String = team
+        .db
+        .scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations")
+        .await;
+    team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"])
+        .run()
+        .expect_status(0);
     team.request(&["operation", "cancel", &id]).expect_status(0);
 }
 
@@ -351,35 +534,54 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(2).await;
-    let plan =
-        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
-    let words = serde_json::json!({"words": ["operation", "apply", "--reason=r", "--", plan.trim()]});
-    team.request(&["operation", "apply", plan.trim()]).expect_status(0);
+    let plan = team
+        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .run()
+        .expect_status(0)
+        .stdout;
+    let words =
+        serde_json::json!({"words": ["operation", "apply", "--reason=r", "--", plan.trim()]});
+    team.request(&["operation", "apply", plan.trim()])
+        .expect_status(0);
     let last = "request_id::text = (SELECT max(request_id::text) FROM whizbang_operator.requests)";
     let unanswered = format!("state = 'running', outcome = NULL, command = '{words}'");
-    team.db.execute(&format!("UPDATE whizbang_operator.requests SET {unanswered} WHERE {last}")).await;
+    team.db
+        .execute(&format!(
+            "UPDATE whizbang_operator.requests SET {unanswered} WHERE {last}"
+        ))
+        .await;
     team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
-    let reply = format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
+    let reply =
+        format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
     assert_eq!(team.db.scalar::<String>(&reply).await, "0");
 }
 
 #[tokio::test]
 async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
     let team = Team::new().await;
-    let once =
-        |interval: &str| team.command(&team.runner, &["runner", "--once", "--interval", interval]).run();
+    let once = |interval: &str| {
+        team.command(&team.runner, &["runner", "--once", "--interval", interval])
+            .run()
+    };
     once("30d").expect_status(2);
     once("1h").expect_status(0);
-    team.db.execute("UPDATE whizbang_operator.runners SET seen_at = now() - interval '1 minute'").await;
+    team.db
+        .execute("UPDATE whizbang_operator.runners SET seen_at = now() - interval '1 minute'")
+        .await;
     once("5m").expect_status(0);
     let id = team.dead_letters(1).await.remove(0);
     let _requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
     let in_time = "SELECT request_id::text FROM whizbang_operator.requests WHERE expires_at < now() + interval '6 minutes'";
     let request: String = team.db.scalar(in_time).await;
-    let shown =
-        || team.command(&team.requester, &["operation", "show", &request]).run().expect_status(6).stderr;
+    let shown = || {
+        team.command(&team.requester, &["operation", "show", &request])
+            .run()
+            .expect_status(6)
+            .stderr
+    };
     assert!(shown().contains("it is waiting for a runner"));
-    team.request(&["operation", "cancel", &request]).expect_status(0);
+    team.request(&["operation", "cancel", &request])
+        .expect_status(0);
     assert!(shown().contains("it was cancelled"));
 }

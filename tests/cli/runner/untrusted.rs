@@ -7,16 +7,20 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 
 async fn submit(role: &Role, command: &Value) -> String {
-    let submit =
-        format!("SELECT whizbang_operator.submit_request('orders_svc', $json${command}$json$)::text");
+    let submit = format!(
+        "SELECT whizbang_operator.submit_request('orders_svc', $json${command}$json$)::text"
+    );
     sql(role, &submit).await.unwrap().unwrap()
 }
 
 /// Submits a hand-written request, and returns the runner's reply.
 async fn reply(team: &Team, command: &Value) -> Value {
     let id = submit(&team.requester, command).await;
-    let outcome = format!("(SELECT outcome FROM whizbang_operator.requests WHERE request_id = '{id}')");
-    team.db.until(&format!("SELECT {outcome} IS NOT NULL")).await;
+    let outcome =
+        format!("(SELECT outcome FROM whizbang_operator.requests WHERE request_id = '{id}')");
+    team.db
+        .until(&format!("SELECT {outcome} IS NOT NULL"))
+        .await;
     team.db.scalar(&format!("SELECT {outcome}")).await
 }
 
@@ -56,11 +60,19 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let before = team.db.checksum_wh_tables().await;
     for command in refused {
         let reply = reply(&team, &command).await;
-        assert!([2, 9].contains(&reply["exit_code"].as_i64().unwrap()), "{command}: {reply}");
+        assert!(
+            [2, 9].contains(&reply["exit_code"].as_i64().unwrap()),
+            "{command}: {reply}"
+        );
     }
     assert_eq!(team.db.checksum_wh_tables().await, before);
     assert!(!std::path::Path::new(written).exists());
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 
     // The same request without the extra word is fine.
     assert_eq!(reply(&team, &hold("--ticket=INC-1")).await["exit_code"], 0);
@@ -72,11 +84,21 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(2).await;
-    let plan =
-        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    let plan = team
+        .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
+        .run()
+        .expect_status(0)
+        .stdout;
     let (id, urn) = (plan.trim(), format!("urn:uuid:{}", plan.trim()));
-    for words in [json!(["operation", "apply", "--", urn]), json!(["operation", "apply", id, "--"])] {
-        assert_eq!(reply(&team, &json!({"words": words})).await["exit_code"], 9, "{words}");
+    for words in [
+        json!(["operation", "apply", "--", urn]),
+        json!(["operation", "apply", id, "--"]),
+    ] {
+        assert_eq!(
+            reply(&team, &json!({"words": words})).await["exit_code"],
+            9,
+            "{words}"
+        );
     }
     assert_eq!(team.held().await, 0);
 }
@@ -86,11 +108,22 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     let message = uuid::Uuid::now_v7();
-    team.db.insert(DeadLetter::alone().source(message).column("operator_disposition", 3)).await;
+    team.db
+        .insert(
+            DeadLetter::alone()
+                .source(message)
+                .column("operator_disposition", 3),
+        )
+        .await;
     let words = json!(["replay", "--reason=r", "--", message]);
     let request = json!({"words": words, "confirmed": {"shown": [[null, message]], "refused": []}, "overrides": ["all"]});
     assert_ne!(reply(&team, &request).await["exit_code"], 0);
-    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+    assert_eq!(
+        team.db
+            .scalar::<i64>("SELECT count(*) FROM wh_outbox")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -98,9 +131,14 @@ async fn the_runner_decides_which_environment_this_is() {
     let team = Team::new().await;
     let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) VALUES ('hold', 'production', 0)";
     team.db.execute(policy).await;
-    let profile = format!("[profile.live]\nurl = \"{}\"\nenvironment = \"production\"", team.runner.url);
+    let profile = format!(
+        "[profile.live]\nurl = \"{}\"\nenvironment = \"production\"",
+        team.runner.url
+    );
     let runner = team.command(&team.runner, &["--profile", "live", "runner"]);
-    let _runner = team.start(runner.without_env("WHIZBANG_DATABASE_URL").config(&profile)).await;
+    let _runner = team
+        .start(runner.without_env("WHIZBANG_DATABASE_URL").config(&profile))
+        .await;
     let id = team.dead_letters(1).await.remove(0);
 
     // The requester has no profile, and so no environment.
@@ -109,11 +147,15 @@ async fn the_runner_decides_which_environment_this_is() {
         output.stderr.contains("production") && output.stderr.contains("operation approve"),
         "{output:#?}"
     );
-    let request = json!({"words": ["dlq", "hold", "--reason=r", "--", id], "environment": "staging"});
+    let request =
+        json!({"words": ["dlq", "hold", "--reason=r", "--", id], "environment": "staging"});
     assert_eq!(reply(&team, &request).await["exit_code"], 5);
     assert_eq!(team.held().await, 0);
     let recorded = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
-    assert_eq!(team.db.scalar::<Vec<String>>(recorded).await, ["production"]);
+    assert_eq!(
+        team.db.scalar::<Vec<String>>(recorded).await,
+        ["production"]
+    );
 }
 
 #[tokio::test]
@@ -121,26 +163,43 @@ async fn a_requester_controls_only_their_own_requests() {
     let team = Team::new().await;
     let other = role(&team.db, "", &["--requester"]).await;
     let reader = role(&team.db, "", &["--read-only"]).await;
-    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    let once = || {
+        team.command(&team.runner, &["runner", "--once"])
+            .run()
+            .expect_status(0)
+    };
     once();
     let id = team.dead_letters(1).await.remove(0);
-    let request = submit(&team.requester, &json!({"words": ["dlq", "hold", "--reason=r", "--", id]})).await;
+    let request = submit(
+        &team.requester,
+        &json!({"words": ["dlq", "hold", "--reason=r", "--", id]}),
+    )
+    .await;
 
     let denied = Err("42501".to_owned());
     let cancel = format!("SELECT whizbang_operator.cancel_request('{request}')::text");
     assert_eq!(sql(&other, &cancel).await, Ok(Some("false".to_owned())));
     assert_eq!(
-        sql(&reader, "SELECT whizbang_operator.submit_request('orders_svc', '{}')::text").await,
+        sql(
+            &reader,
+            "SELECT whizbang_operator.submit_request('orders_svc', '{}')::text"
+        )
+        .await,
         denied
     );
     for statement in [
         "UPDATE whizbang_operator.requests SET command = '{}'",
         "UPDATE whizbang_operator.runners SET environment = 'staging'",
-        "DELETE FROM wh_dead_letters".replace("wh_", "orders_svc.wh_").as_str(),
+        "DELETE FROM wh_dead_letters"
+            .replace("wh_", "orders_svc.wh_")
+            .as_str(),
     ] {
         assert_eq!(sql(&team.requester, statement).await, denied, "{statement}");
     }
-    assert_eq!(sql(&team.requester, &cancel).await, Ok(Some("true".to_owned())));
+    assert_eq!(
+        sql(&team.requester, &cancel).await,
+        Ok(Some("true".to_owned()))
+    );
     once();
     assert_eq!(team.held().await, 0);
 }
@@ -148,14 +207,22 @@ async fn a_requester_controls_only_their_own_requests() {
 #[tokio::test]
 async fn one_role_cannot_flood_the_runner() {
     let team = Team::new().await;
-    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    team.command(&team.runner, &["runner", "--once"])
+        .run()
+        .expect_status(0);
     let submit = |count: usize| {
         format!(
             "SELECT count(whizbang_operator.submit_request('orders_svc', '{{}}'))::text FROM generate_series(1, {count})"
         )
     };
-    assert_eq!(sql(&team.requester, &submit(20)).await, Ok(Some("20".to_owned())));
-    assert_eq!(sql(&team.requester, &submit(1)).await, Err("54000".to_owned()));
+    assert_eq!(
+        sql(&team.requester, &submit(20)).await,
+        Ok(Some("20".to_owned()))
+    );
+    assert_eq!(
+        sql(&team.requester, &submit(1)).await,
+        Err("54000".to_owned())
+    );
 }
 
 #[tokio::test]
@@ -164,7 +231,8 @@ async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
     let bob = role(&team.db, "", &["--requester"]).await;
     let _runner = team.start_runner().await;
     let id = team.dead_letters(1).await.remove(0);
-    team.request(&["dlq", "hold", &id, "--actor", "bob"]).expect_status(0);
+    team.request(&["dlq", "hold", &id, "--actor", "bob"])
+        .expect_status(0);
     let undo = ["undo", "--actor", "bob", "--reason", "r", "--yes"];
     team.command(&bob, &undo).run().expect_status(6);
     Whizbang::new(&team.db).args(undo).run().expect_status(6);

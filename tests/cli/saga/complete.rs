@@ -10,8 +10,13 @@ use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
 fn run(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
-    let program = Whizbang::new(db).env("WHIZBANG_DATABASE_URL", url).config(&by_sql());
-    program.args(args.iter().copied()).args(["--reason", "paid and shipped", "-o", "json"]).run()
+    let program = Whizbang::new(db)
+        .env("WHIZBANG_DATABASE_URL", url)
+        .config(&by_sql());
+    program
+        .args(args.iter().copied())
+        .args(["--reason", "paid and shipped", "-o", "json"])
+        .run()
 }
 
 /// Creates a second person who may approve, and returns their URL.
@@ -27,14 +32,23 @@ async fn second_person(db: &TestDatabase) -> String {
 /// Plans the completion; gives its operation.
 async fn planned(db: &TestDatabase, id: &str) -> String {
     let output = run(db, &db.operator_url(), &["saga", "complete", id, "--yes"]).expect_status(5);
-    assert!(output.stderr.contains("whizbang operation approve"), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("whizbang operation approve"),
+        "{}",
+        output.stderr
+    );
     db.scalar("SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1")
         .await
 }
 
 async fn approved(db: &TestDatabase, id: &str) -> String {
     let operation = planned(db, id).await;
-    run(db, &second_person(db).await, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    run(
+        db,
+        &second_person(db).await,
+        &["operation", "approve", &operation, "--yes"],
+    )
+    .expect_status(0);
     operation
 }
 
@@ -48,18 +62,37 @@ async fn nobody_completes_a_saga_alone() {
     let operation = planned(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     run(&db, &db.operator_url(), &apply).expect_status(5);
-    run(&db, &db.operator_url(), &["operation", "approve", &operation, "--yes"]).expect_status(9);
+    run(
+        &db,
+        &db.operator_url(),
+        &["operation", "approve", &operation, "--yes"],
+    )
+    .expect_status(9);
     assert_eq!(state(&db).await, "WAITING");
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
     let done = run(&db, &db.operator_url(), &apply).expect_status(0).json();
-    assert_eq!((&done["data"][0]["result"], state(&db).await.as_str()), (&json!("done"), "COMPLETED"));
+    assert_eq!(
+        (&done["data"][0]["result"], state(&db).await.as_str()),
+        (&json!("done"), "COMPLETED")
+    );
     run(&db, &db.operator_url(), &apply).expect_status(6);
-    assert_eq!(db.scalar::<i64>("SELECT version FROM checkouts").await, 4, "once");
-    let record: Value =
-        db.scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1").await;
-    assert_eq!(record["by"]["probes"]["after"], json!({"payment": "durable"}));
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT version FROM checkouts").await,
+        4,
+        "once"
+    );
+    let record: Value = db
+        .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
+        .await;
+    assert_eq!(
+        record["by"]["probes"]["after"],
+        json!({"payment": "durable"})
+    );
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 #[tokio::test]
@@ -83,7 +116,12 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
     let operation = approved(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     db.execute("UPDATE checkouts SET state = 'PAID'").await;
-    assert!(run(&db, &db.operator_url(), &apply).expect_status(6).stderr.contains("has changed"));
+    assert!(
+        run(&db, &db.operator_url(), &apply)
+            .expect_status(6)
+            .stderr
+            .contains("has changed")
+    );
     db.execute("UPDATE checkouts SET state = 'WAITING'").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
 }
@@ -92,23 +130,36 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
 async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
     for is_too_late in [false, true] {
         let (db, id) = paid("PAID").await;
-        db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)")
-            .await;
+        db.execute(
+            "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
+        )
+        .await;
         // A compensation probes between its start and its effect, and again afterwards. One of them waits for this lock.
         let pause = format!(
             "FROM captures WHERE checkout = $1::uuid AND (SELECT count(pg_advisory_xact_lock_shared(7)) \
              FROM whizbang_operator.repairs WHERE state = '{}') >= 0",
             if is_too_late { "made" } else { "started" }
         );
-        let config = by_sql()
-            .replace("AS captures FROM captures WHERE checkout = $1::uuid", &format!("AS captures {pause}"));
+        let config = by_sql().replace(
+            "AS captures FROM captures WHERE checkout = $1::uuid",
+            &format!("AS captures {pause}"),
+        );
         let command = |args: &[&str]| {
-            Whizbang::new(&db).config(&config).args(args.iter().copied()).args(["--reason", "r", "--yes"])
+            Whizbang::new(&db)
+                .config(&config)
+                .args(args.iter().copied())
+                .args(["--reason", "r", "--yes"])
         };
         command(&["saga", "compensate", &id]).run().expect_status(5);
-        let operation: String =
-            db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
-        run(&db, &second_person(&db).await, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+        let operation: String = db
+            .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
+            .await;
+        run(
+            &db,
+            &second_person(&db).await,
+            &["operation", "approve", &operation, "--yes"],
+        )
+        .expect_status(0);
         let mut blocker = sqlx::PgConnection::connect(&db.url()).await.unwrap();
         blocker.execute("SELECT pg_advisory_lock(7)").await.unwrap();
         let apply = command(&["operation", "apply", &operation, "--lock-timeout", "1m"]);
@@ -116,9 +167,17 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
         db.until("SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'").await;
         let cancelled = command(&["operation", "cancel", &operation]).run();
         blocker.close().await.unwrap();
-        let expected = if is_too_late { (6, 0, "COMPENSATED") } else { (0, 6, "PAID") };
+        let expected = if is_too_late {
+            (6, 0, "COMPENSATED")
+        } else {
+            (0, 6, "PAID")
+        };
         assert_eq!(
-            (cancelled.status, applying.wait().status, state(&db).await.as_str()),
+            (
+                cancelled.status,
+                applying.wait().status,
+                state(&db).await.as_str()
+            ),
             expected,
             "{cancelled:#?}"
         );
@@ -135,36 +194,80 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
         "UPDATE checkouts SET state = 'FAILED'",
     ] {
         db.execute(change).await;
-        let output = run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
+        let output =
+            run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
         screens.add_text("stderr", &output.stderr);
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
 async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let (db, id) = paid("WAITING").await;
-    run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes", "--break-glass"]).expect_status(0);
+    run(
+        &db,
+        &db.operator_url(),
+        &["saga", "complete", &id, "--yes", "--break-glass"],
+    )
+    .expect_status(0);
     assert_eq!(state(&db).await, "COMPLETED");
-    let record: Value = db.scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o").await;
-    assert_eq!((&record["action"], record["glass_broken_at"].is_null()), (&json!("complete"), false));
+    let record: Value = db
+        .scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o")
+        .await;
+    assert_eq!(
+        (&record["action"], record["glass_broken_at"].is_null()),
+        (&json!("complete"), false)
+    );
 }
 
 #[tokio::test]
 async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     let (db, id) = paid("PAID").await;
-    let set = ["policy", "set", "compensate", "--over", "0", "--reason", "money", "--yes"];
-    Whizbang::new(&db).by_owner().args(set).run().expect_status(0);
-    run(&db, &db.operator_url(), &["saga", "compensate", &id, "--yes"]).expect_status(5);
+    let set = [
+        "policy",
+        "set",
+        "compensate",
+        "--over",
+        "0",
+        "--reason",
+        "money",
+        "--yes",
+    ];
+    Whizbang::new(&db)
+        .by_owner()
+        .args(set)
+        .run()
+        .expect_status(0);
+    run(
+        &db,
+        &db.operator_url(),
+        &["saga", "compensate", &id, "--yes"],
+    )
+    .expect_status(5);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'compensate'")
         .await;
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
-    run(&db, &db.operator_url(), &["operation", "apply", &operation, "--yes"]).expect_status(0);
-    assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("COMPENSATED", 1));
-    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
+    run(
+        &db,
+        &db.operator_url(),
+        &["operation", "apply", &operation, "--yes"],
+    )
+    .expect_status(0);
+    assert_eq!(
+        (state(&db).await.as_str(), refunds(&db).await),
+        ("COMPENSATED", 1)
+    );
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
 }
 
 async fn refunds(db: &TestDatabase) -> i64 {
@@ -175,10 +278,21 @@ async fn refunds(db: &TestDatabase) -> i64 {
 async fn a_job_that_may_not_repair_alone_does_nothing_that_it_could_not_record() {
     let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
-    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)").await;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
+        .await;
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let program = Whizbang::new(&db).config(&config);
-    let output = program.args(["reconcile", "checkout", "--apply", "--reason", "r", "-o", "json"]).run();
+    let output = program
+        .args([
+            "reconcile",
+            "checkout",
+            "--apply",
+            "--reason",
+            "r",
+            "-o",
+            "json",
+        ])
+        .run();
     let row = output.expect_status(3).json()["data"][0].clone();
     screens.add_text("message", &row["message"]);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));

@@ -47,7 +47,13 @@ async fn item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
 }
 
 async fn tick(db: &TestDatabase, saga: Uuid) -> Uuid {
-    db.insert(Row::outbox().stream(saga).message_type(TICK).scheduled_in("10m")).await
+    db.insert(
+        Row::outbox()
+            .stream(saga)
+            .message_type(TICK)
+            .scheduled_in("10m"),
+    )
+    .await
 }
 
 async fn abandon(db: &TestDatabase, saga: Uuid) {
@@ -58,7 +64,11 @@ async fn abandon(db: &TestDatabase, saga: Uuid) {
 }
 
 fn run(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
-    Whizbang::new(db).config(config).args(args).args(["-o", "json"]).run()
+    Whizbang::new(db)
+        .config(config)
+        .args(args)
+        .args(["-o", "json"])
+        .run()
 }
 
 fn rows(output: Output) -> Vec<Value> {
@@ -73,18 +83,27 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
         saga(&db, json!("Running"), "2h").await,
         saga(&db, json!(1), "6m").await,
     );
-    let (claimed, marked) = (saga(&db, json!(1), "1m").await, saga(&db, json!(6), "2m").await);
+    let (claimed, marked) = (
+        saga(&db, json!(1), "1m").await,
+        saga(&db, json!(6), "2m").await,
+    );
     item(&db, slow, json!(2), "1m").await;
     let waiting = tick(&db, slow).await.to_string();
     tick(&db, motionless).await;
     abandon(&db, claimed).await;
-    for (status, age) in
-        [(json!(2), "9h"), (json!("CompletedWithFailures"), "9h"), (json!(4), "9h"), (json!(99), "1m")]
-    {
+    for (status, age) in [
+        (json!(2), "9h"),
+        (json!("CompletedWithFailures"), "9h"),
+        (json!(4), "9h"),
+        (json!(99), "1m"),
+    ] {
         saga(&db, status, age).await;
     }
     let stuck = rows(run(&db, "", &["saga", "stuck"]).expect_status(0));
-    let found: Vec<Value> = stuck.iter().map(|row| json!([row["saga_id"], row["why"]])).collect();
+    let found: Vec<Value> = stuck
+        .iter()
+        .map(|row| json!([row["saga_id"], row["why"]]))
+        .collect();
     assert_eq!(
         found,
         [
@@ -94,10 +113,29 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
             json!([claimed, ["the watchdog abandoned it"]]),
         ]
     );
-    assert!(stuck[1]["next"].as_str().unwrap().contains("ReDriveAbandonedSagaAsync"));
-    let listed = rows(run(&db, "", &["saga", "list", "--standing", "succeeded", "--standing", "failed"]));
+    assert!(
+        stuck[1]["next"]
+            .as_str()
+            .unwrap()
+            .contains("ReDriveAbandonedSagaAsync")
+    );
+    let listed = rows(run(
+        &db,
+        "",
+        &[
+            "saga",
+            "list",
+            "--standing",
+            "succeeded",
+            "--standing",
+            "failed",
+        ],
+    ));
     assert_eq!(listed.len(), 3);
-    assert_eq!(rows(run(&db, "", &["saga", "list", "--state", "99"])).len(), 1);
+    assert_eq!(
+        rows(run(&db, "", &["saga", "list", "--state", "99"])).len(),
+        1
+    );
     assert_eq!(rows(run(&db, "", &["saga", "report"]))[0]["sagas"], 9);
 
     assert_eq!(
@@ -105,13 +143,30 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
         Vec::<Value>::new(),
         "a waiting tick blocks nothing"
     );
-    assert!(Whizbang::new(&db).args(["stream", "blocked", &waiting]).run().stdout.contains("watchdog"));
+    assert!(
+        Whizbang::new(&db)
+            .args(["stream", "blocked", &waiting])
+            .run()
+            .stdout
+            .contains("watchdog")
+    );
     let needs = &rows(run(&db, "", &["overview"]))[0]["needs"];
     assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
     assert!(!run(&db, "", &["check"]).stdout.contains("library-sagas"));
-    assert!(!Whizbang::new(&db).args(["metrics"]).run().expect_status(0).stdout.contains("library-sagas"));
+    assert!(
+        !Whizbang::new(&db)
+            .args(["metrics"])
+            .run()
+            .expect_status(0)
+            .stdout
+            .contains("library-sagas")
+    );
     run(&db, "", &["check", "library-sagas"]).expect_status(1);
-    assert!(run(&db, "", &["find", &slow.to_string()]).stdout.contains("--saga BulkImport"));
+    assert!(
+        run(&db, "", &["find", &slow.to_string()])
+            .stdout
+            .contains("--saga BulkImport")
+    );
     run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
 }
 on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
@@ -129,10 +184,17 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
     tick(&db, id).await;
     db.insert(DeadLetter::outbox()).await;
     let shown = rows(run(&db, "", &["saga", "show", &id.to_string()]).expect_status(0)).remove(0);
-    assert_eq!(shown["progress"], "1 of 4 done, 1 failed, 1 running for 3h, 1 not started");
+    assert_eq!(
+        shown["progress"],
+        "1 of 4 done, 1 failed, 1 running for 3h, 1 not started"
+    );
     assert_eq!(shown["items"][0]["error"], "no price; password=[redacted]");
-    let mut commands: Vec<&str> =
-        shown["problems"].as_array().unwrap().iter().map(|row| row["command"].as_str().unwrap()).collect();
+    let mut commands: Vec<&str> = shown["problems"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["command"].as_str().unwrap())
+        .collect();
     commands.sort_unstable();
     assert_eq!(
         commands,
@@ -147,24 +209,50 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
          FROM generate_series(1, 100000) AS n"
     ))
     .await;
-    let summary = Whizbang::new(&db).args(["saga", "show", &id.to_string()]).run().expect_status(0).stdout;
-    assert!(summary.contains("100001 failed") && summary.lines().count() < 50, "{summary}");
+    let summary = Whizbang::new(&db)
+        .args(["saga", "show", &id.to_string()])
+        .run()
+        .expect_status(0)
+        .stdout;
+    assert!(
+        summary.contains("100001 failed") && summary.lines().count() < 50,
+        "{summary}"
+    );
 }
 
 #[tokio::test]
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
-    let (ended, running) = (saga(&db, json!(3), "1h").await, saga(&db, json!(1), "1m").await);
-    let (of_ended, of_running) =
-        (item(&db, ended, json!(3), "1h").await, item(&db, running, json!(1), "1m").await);
-    let late = db.insert(DeadLetter::outbox().stream(of_ended)).await.to_string();
-    let wanted = db.insert(DeadLetter::outbox().stream(of_running)).await.to_string();
+    let (ended, running) = (
+        saga(&db, json!(3), "1h").await,
+        saga(&db, json!(1), "1m").await,
+    );
+    let (of_ended, of_running) = (
+        item(&db, ended, json!(3), "1h").await,
+        item(&db, running, json!(1), "1m").await,
+    );
+    let late = db
+        .insert(DeadLetter::outbox().stream(of_ended))
+        .await
+        .to_string();
+    let wanted = db
+        .insert(DeadLetter::outbox().stream(of_running))
+        .await
+        .to_string();
     let replay = |config: &str, id: &str| {
         run(
             &db,
             config,
-            &["replay", id, "--allow-lossy", "--allow-out-of-order", "--yes", "--reason", "fixed"],
+            &[
+                "replay",
+                id,
+                "--allow-lossy",
+                "--allow-out-of-order",
+                "--yes",
+                "--reason",
+                "fixed",
+            ],
         )
     };
     let contents = || {
@@ -172,13 +260,26 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
     };
     let before = contents().await;
     let extended = "[saga.BulkImport]\nsla = '1h'\nno_progress = '30s'";
-    assert_eq!(rows(replay(extended, &late).expect_status(6))[0]["code"], "saga-closed");
+    assert_eq!(
+        rows(replay(extended, &late).expect_status(6))[0]["code"],
+        "saga-closed"
+    );
     let stuck = rows(run(&db, extended, &["saga", "stuck"]));
-    assert_eq!((stuck.len(), &stuck[0]["tests"]), (1, &json!(["age", "progress"])));
-    assert!(!replay(extended, &wanted).expect_status(0).stdout.contains("its saga"));
+    assert_eq!(
+        (stuck.len(), &stuck[0]["tests"]),
+        (1, &json!(["age", "progress"]))
+    );
+    assert!(
+        !replay(extended, &wanted)
+            .expect_status(0)
+            .stdout
+            .contains("its saga")
+    );
     let warned = replay("", &late).expect_status(0).stdout;
     assert!(
-        warned.contains(&format!("its saga (BulkImport {ended}) has already ended as CompletedWithFailures")),
+        warned.contains(&format!(
+            "its saga (BulkImport {ended}) has already ended as CompletedWithFailures"
+        )),
         "{warned}"
     );
     assert_eq!(contents().await, before);
@@ -194,15 +295,38 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
     )
     .await;
     for name in ["Bob's import", "BulkImport"] {
-        document(&db, r#""It's a saga""#, json!({"SagaName": name, "Status": 1, "TotalItems": 0}), "1m")
-            .await;
+        document(
+            &db,
+            r#""It's a saga""#,
+            json!({"SagaName": name, "Status": 1, "TotalItems": 0}),
+            "1m",
+        )
+        .await;
     }
     let listed = rows(
-        run(&db, "[saga.BulkImport]\nquery = 'SELECT 7 AS saga_id'", &["saga", "list"]).expect_status(0),
+        run(
+            &db,
+            "[saga.BulkImport]\nquery = 'SELECT 7 AS saga_id'",
+            &["saga", "list"],
+        )
+        .expect_status(0),
     );
-    let listed: Vec<Value> = listed.iter().map(|row| json!([row["saga"], row["progress"]])).collect();
-    assert_eq!(listed, [json!(["Bob's import", "0 done, total not known yet"]), json!(["BulkImport", null])]);
-    Whizbang::new(&db).env("WHIZBANG_LIBRARY_SAGAS", "0").args(["saga", "list"]).run().expect_status(78);
+    let listed: Vec<Value> = listed
+        .iter()
+        .map(|row| json!([row["saga"], row["progress"]]))
+        .collect();
+    assert_eq!(
+        listed,
+        [
+            json!(["Bob's import", "0 done, total not known yet"]),
+            json!(["BulkImport", null])
+        ]
+    );
+    Whizbang::new(&db)
+        .env("WHIZBANG_LIBRARY_SAGAS", "0")
+        .args(["saga", "list"])
+        .run()
+        .expect_status(78);
 }
 
 #[tokio::test]
@@ -211,16 +335,29 @@ async fn unreadable_or_locked_read_models_break_nothing() {
     db.insert(Row::live_instance()).await;
     let (role, url) = db.create_role().await;
     let grant = || {
-        db.psql(&Whizbang::new(&db).by_owner().args(["migrate", "grants", "--role", &role]).run().stdout)
-            .expect_status(0)
+        db.psql(
+            &Whizbang::new(&db)
+                .by_owner()
+                .args(["migrate", "grants", "--role", &role])
+                .run()
+                .stdout,
+        )
+        .expect_status(0)
     };
     grant();
     create_tables(&db).await;
     let ended = saga(&db, json!(2), "1h").await;
     saga(&db, json!(6), "1h").await;
-    let letter = db.insert(DeadLetter::outbox().stream(ended)).await.to_string();
-    let as_role =
-        |args: &[&str]| Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url).args(args).run();
+    let letter = db
+        .insert(DeadLetter::outbox().stream(ended))
+        .await
+        .to_string();
+    let as_role = |args: &[&str]| {
+        Whizbang::without_database()
+            .env("WHIZBANG_DATABASE_URL", &url)
+            .args(args)
+            .run()
+    };
     let overview = as_role(&["overview"]).expect_status(0);
     assert!(
         !overview.stdout.contains("saga") && overview.stderr.matches("lacks grants").count() == 1,
@@ -228,17 +365,32 @@ async fn unreadable_or_locked_read_models_break_nothing() {
     );
     assert!(!as_role(&["check"]).stderr.contains("lacks grants"));
     as_role(&["check", "library-sagas"]).expect_status(3);
-    let replay =
-        ["replay", &letter, "--allow-lossy", "--allow-out-of-order", "--dry-run", "--lock-timeout", "50ms"];
+    let replay = [
+        "replay",
+        &letter,
+        "--allow-lossy",
+        "--allow-out-of-order",
+        "--dry-run",
+        "--lock-timeout",
+        "50ms",
+    ];
     assert!(!as_role(&replay).expect_status(0).stderr.contains("saga"));
     grant();
-    assert!(as_role(&["overview"]).stdout.contains("1 library saga is stuck"));
+    assert!(
+        as_role(&["overview"])
+            .stdout
+            .contains("1 library saga is stuck")
+    );
 
     let mut rebuild = db.connect().await;
-    sqlx::raw_sql("BEGIN; LOCK TABLE orders_svc.wh_per_order").execute(&mut rebuild).await.unwrap();
+    sqlx::raw_sql("BEGIN; LOCK TABLE orders_svc.wh_per_order")
+        .execute(&mut rebuild)
+        .await
+        .unwrap();
     let output = as_role(&replay).expect_status(0);
     assert!(
-        format!("{}{}", output.stdout, output.stderr).contains("can't tell whether it belongs to a saga"),
+        format!("{}{}", output.stdout, output.stderr)
+            .contains("can't tell whether it belongs to a saga"),
         "{output:?}"
     );
 }

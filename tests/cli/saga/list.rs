@@ -8,25 +8,46 @@ use crate::support::row::time;
 use crate::support::screens::Screens;
 
 fn ids(rows: &[Value]) -> Vec<String> {
-    rows.iter().map(|row| row["saga_id"].as_str().unwrap().to_owned()).collect()
+    rows.iter()
+        .map(|row| row["saga_id"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 #[tokio::test]
 async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
     let db = database().await;
     checkout(1, "PAID").times("-3h", "-1m").insert(&db).await;
-    checkout(2, "COMPLETED").times("-1h", "-1m").insert(&db).await;
+    checkout(2, "COMPLETED")
+        .times("-1h", "-1m")
+        .insert(&db)
+        .await;
     checkout(3, "PAID").without("started_at").insert(&db).await;
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{{\"ReturnId\": \"R ~1\", \"State\": \"SENT\", \"StartedAt\": \"{}\"}}')",
         time("-2h")
     ))
     .await;
-    let expected = [checkout_id(2), "R ~1".to_owned(), checkout_id(1), checkout_id(3)];
-    assert_eq!(ids(&rows(&saga(&db, &["list", "-o", "json"]).expect_status(0))), expected);
-    let since = |flag| ids(&rows(&saga(&db, &["list", flag, "150m", "-o", "json"]).expect_status(0)));
+    let expected = [
+        checkout_id(2),
+        "R ~1".to_owned(),
+        checkout_id(1),
+        checkout_id(3),
+    ];
+    assert_eq!(
+        ids(&rows(&saga(&db, &["list", "-o", "json"]).expect_status(0))),
+        expected
+    );
+    let since = |flag| {
+        ids(&rows(
+            &saga(&db, &["list", flag, "150m", "-o", "json"]).expect_status(0),
+        ))
+    };
     assert_eq!(since("--since"), expected[..2]);
-    assert_eq!(since("--until"), expected[2..3], "when the last one began is not known");
+    assert_eq!(
+        since("--until"),
+        expected[2..3],
+        "when the last one began is not known"
+    );
     let (mut paged, mut after) = (Vec::new(), None::<String>);
     while paged.len() < 4 {
         let mut args = vec!["list", "--limit", "1", "-o", "json"];
@@ -37,7 +58,9 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
     assert_eq!((paged.as_slice(), after), (expected.as_slice(), None));
-    let page = saga(&db, &["list", "--limit", "1", "-o", "json"]).expect_status(0).json();
+    let page = saga(&db, &["list", "--limit", "1", "-o", "json"])
+        .expect_status(0)
+        .json();
     let cursor = page["page"]["next"].as_str().unwrap();
     saga(&db, &["stuck", "--after", cursor]).expect_status(2);
 }
@@ -45,8 +68,9 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
 #[tokio::test]
 async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     let db = database().await;
-    let id =
-        checkout(1, "COMPENSATION_FAILED").with("amount", "12345678901234567890.10").with("currency", "EUR");
+    let id = checkout(1, "COMPENSATION_FAILED")
+        .with("amount", "12345678901234567890.10")
+        .with("currency", "EUR");
     id.with("version", "7").insert(&db).await;
     db.execute(
         r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R1", "Done": true, "Total": 0.30}')"#,
@@ -56,28 +80,57 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     assert_eq!(listed.len(), 1);
     let row = &listed[0];
     assert_eq!(row["standing"], "compensation-failed");
-    assert_eq!((&row["amount"], &row["currency"]), (&json!("12345678901234567890.10"), &json!("EUR")));
-    assert_eq!((&row["version"], &row["deadline"]), (&json!("7"), &Value::Null));
+    assert_eq!(
+        (&row["amount"], &row["currency"]),
+        (&json!("12345678901234567890.10"), &json!("EUR"))
+    );
+    assert_eq!(
+        (&row["version"], &row["deadline"]),
+        (&json!("7"), &Value::Null)
+    );
     let listed = rows(&saga(&db, &["list", "--saga", "return", "-o", "json"]).expect_status(0));
     let row = &listed[0];
     // No success state is configured, so the outcome is unknown.
-    assert_eq!((&row["standing"], &row["amount"]), (&json!("ended"), &json!("0.30")));
-    assert_eq!((&row["state"], &row["started_at"]), (&Value::Null, &Value::Null));
+    assert_eq!(
+        (&row["standing"], &row["amount"]),
+        (&json!("ended"), &json!("0.30"))
+    );
+    assert_eq!(
+        (&row["state"], &row["started_at"]),
+        (&Value::Null, &Value::Null)
+    );
 }
 
 #[tokio::test]
 async fn states_and_standings_narrow_the_list() {
     let db = database().await;
-    for (n, state) in [(1, "PAID"), (2, "RESERVED"), (3, "COMPLETED"), (4, "COMPENSATING")] {
-        checkout(n, state).times(&format!("-{n}h"), "-1m").insert(&db).await;
+    for (n, state) in [
+        (1, "PAID"),
+        (2, "RESERVED"),
+        (3, "COMPLETED"),
+        (4, "COMPENSATING"),
+    ] {
+        checkout(n, state)
+            .times(&format!("-{n}h"), "-1m")
+            .insert(&db)
+            .await;
     }
     let listed = |args: &[&str]| {
         let args = [&["list", "-o", "json"], args].concat();
         ids(&rows(&saga(&db, &args).expect_status(0)))
     };
-    assert_eq!(listed(&["--state", "PAID", "--state", "COMPLETED"]), [checkout_id(1), checkout_id(3)]);
-    assert_eq!(listed(&["--standing", "running"]), [checkout_id(1), checkout_id(2)]);
-    assert_eq!(listed(&["--standing", "compensating", "--state", "PAID"]), [""; 0]);
+    assert_eq!(
+        listed(&["--state", "PAID", "--state", "COMPLETED"]),
+        [checkout_id(1), checkout_id(3)]
+    );
+    assert_eq!(
+        listed(&["--standing", "running"]),
+        [checkout_id(1), checkout_id(2)]
+    );
+    assert_eq!(
+        listed(&["--standing", "compensating", "--state", "PAID"]),
+        [""; 0]
+    );
     saga(&db, &["list", "--standing", "stuck"]).expect_status(2);
     saga(&db, &["list", "--saga", "refund"]).expect_status(2);
     saga(&db, &["list", "--state", "NONE", "--fail-if-empty"]).expect_status(4);
@@ -93,7 +146,10 @@ query = "SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestamp 
 "#;
     let output = saga_with(&db, config, &["list", "-o", "json"]).expect_status(0);
     let listed = rows(&output);
-    assert_eq!((&listed[0]["saga_id"], &listed[0]["standing"]), (&json!("1"), &json!("unknown")));
+    assert_eq!(
+        (&listed[0]["saga_id"], &listed[0]["standing"]),
+        (&json!("1"), &json!("unknown"))
+    );
     screens.add_text("odd", &listed[0]["odd"]);
     screens.add_text("stderr", &output.stderr);
 }
@@ -108,8 +164,12 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
     assert_eq!(ids(&rows(&output)), [checkout_id(1)]);
     assert!(output.stderr.contains("broken"), "{}", output.stderr);
     let alone = saga_with(&db, &config, &["list", "--saga", "broken"]);
-    assert!(alone.status != 0 && alone.stderr.contains("gone"), "{alone:#?}");
-    let nameless = saga_with(&db, "[saga.a]\nquery = 'SELECT 1 AS id'", &["list"]).expect_status(78);
+    assert!(
+        alone.status != 0 && alone.stderr.contains("gone"),
+        "{alone:#?}"
+    );
+    let nameless =
+        saga_with(&db, "[saga.a]\nquery = 'SELECT 1 AS id'", &["list"]).expect_status(78);
     screens.add(&nameless);
 }
 
@@ -127,9 +187,15 @@ async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
 #[tokio::test]
 async fn a_configured_query_may_read_tables_that_are_named_like_our_shapes() {
     let db = database().await;
-    db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id").await;
+    db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id")
+        .await;
     let config = "[saga.a]\nquery = 'SELECT e.saga_id FROM events AS e'";
-    assert_eq!(ids(&rows(&saga_with(&db, config, &["list", "-o", "json"]).expect_status(0))), ["mine"]);
+    assert_eq!(
+        ids(&rows(
+            &saga_with(&db, config, &["list", "-o", "json"]).expect_status(0)
+        )),
+        ["mine"]
+    );
 }
 
 #[tokio::test]
@@ -154,8 +220,13 @@ async fn a_saga_section_applies_only_to_its_profiles() {
         profile("b")
     );
     let listed = |profile: &str| {
-        let program = Whizbang::new(&db).without_env("WHIZBANG_DATABASE_URL").config(&config);
-        let output = program.args(["saga", "list", "-o", "ids", "--profile", profile]).run().expect_status(0);
+        let program = Whizbang::new(&db)
+            .without_env("WHIZBANG_DATABASE_URL")
+            .config(&config);
+        let output = program
+            .args(["saga", "list", "-o", "ids", "--profile", profile])
+            .run()
+            .expect_status(0);
         output.stdout.lines().map(str::to_owned).collect::<Vec<_>>()
     };
     assert_eq!(listed("a"), [checkout_id(1)]);

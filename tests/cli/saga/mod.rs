@@ -72,8 +72,14 @@ pub struct Checkout {
 
 /// A checkout with the number `n` in its id; times are as for `time`.
 pub fn checkout(n: u32, state: &str) -> Checkout {
-    let checkout = Checkout { id: checkout_id(n), columns: Vec::new() };
-    checkout.with("state", state).with("started_at", &time("-5m")).with("updated_at", &time("-1m"))
+    let checkout = Checkout {
+        id: checkout_id(n),
+        columns: Vec::new(),
+    };
+    checkout
+        .with("state", state)
+        .with("started_at", &time("-5m"))
+        .with("updated_at", &time("-1m"))
 }
 
 pub fn checkout_id(n: u32) -> String {
@@ -89,7 +95,8 @@ impl Checkout {
 
     /// Sets the start and update times.
     pub fn times(self, started_at: &str, updated_at: &str) -> Self {
-        self.with("started_at", &time(started_at)).with("updated_at", &time(updated_at))
+        self.with("started_at", &time(started_at))
+            .with("updated_at", &time(updated_at))
     }
 
     /// Leaves a column NULL.
@@ -100,7 +107,11 @@ impl Checkout {
 
     pub async fn insert(self, db: &TestDatabase) -> String {
         let names: Vec<&str> = self.columns.iter().map(|(name, _)| *name).collect();
-        let values: Vec<String> = self.columns.iter().map(|(_, value)| format!("'{value}'")).collect();
+        let values: Vec<String> = self
+            .columns
+            .iter()
+            .map(|(_, value)| format!("'{value}'"))
+            .collect();
         db.execute(&format!(
             "INSERT INTO orders_svc.checkouts (id, {}) VALUES ('{}', {})",
             names.join(", "),
@@ -118,7 +129,11 @@ pub fn saga(db: &TestDatabase, args: &[&str]) -> Output {
 
 /// As [`saga`], with another configuration.
 pub fn saga_with(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
-    Whizbang::new(db).config(config).args(["saga"]).args(args).run()
+    Whizbang::new(db)
+        .config(config)
+        .args(["saga"])
+        .args(args)
+        .run()
 }
 
 pub fn rows(output: &Output) -> Vec<Value> {

@@ -16,7 +16,12 @@ fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
         json!(["sh", "-c", script, "probe", "{saga_id}"])
     );
     let begun = Instant::now();
-    let output = saga_with(db, &config, &["probe", id, "--probe", "script", "-o", "json"]).expect_status(0);
+    let output = saga_with(
+        db,
+        &config,
+        &["probe", id, "--probe", "script", "-o", "json"],
+    )
+    .expect_status(0);
     (rows(&output).remove(0), begun.elapsed())
 }
 
@@ -26,16 +31,28 @@ async fn a_statement_answers_with_one_row() {
     let id = checkout(1, "PAID").insert(&db).await;
     let ask = || rows(&saga(&db, &["probe", &id, "-o", "json"]).expect_status(0)).remove(0);
     assert_eq!(ask()["answer"], "not-durable");
-    db.execute(&format!("INSERT INTO orders_svc.captures VALUES ('{id}', 5)")).await;
+    db.execute(&format!(
+        "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
+    ))
+    .await;
     let answer = ask();
-    assert_eq!((&answer["answer"], &answer["details"]["captures"]), (&json!("durable"), &json!("1")));
+    assert_eq!(
+        (&answer["answer"], &answer["details"]["captures"]),
+        (&json!("durable"), &json!("1"))
+    );
     // A double capture is not a durable effect, and does not justify completion.
-    db.execute(&format!("INSERT INTO orders_svc.captures VALUES ('{id}', 5)")).await;
+    db.execute(&format!(
+        "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
+    ))
+    .await;
     assert_eq!(ask()["answer"], "repeated");
     db.execute("DROP TABLE orders_svc.captures").await;
     let answer = ask();
     assert_eq!(answer["answer"], "unknown");
-    assert!(answer["why"].as_str().unwrap().contains("captures"), "{answer}");
+    assert!(
+        answer["why"].as_str().unwrap().contains("captures"),
+        "{answer}"
+    );
 }
 
 #[tokio::test]
@@ -54,12 +71,17 @@ async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
         // Only the sleeping statement should time out, even on a busy machine.
         let sleeps = sql.contains("pg_sleep");
         let limit = if sleeps { "200ms" } else { "1m" };
-        let config = format!("{CONFIG}[saga.checkout.probes.p]\nsql = \"{sql}\"\ntimeout = '{limit}'\n");
-        let output = saga_with(&db, &config, &["probe", &id, "--probe", "p", "-o", "json"]).expect_status(0);
+        let config =
+            format!("{CONFIG}[saga.checkout.probes.p]\nsql = \"{sql}\"\ntimeout = '{limit}'\n");
+        let output =
+            saga_with(&db, &config, &["probe", &id, "--probe", "p", "-o", "json"]).expect_status(0);
         let answer = rows(&output).remove(0);
         assert_eq!(answer["answer"], "unknown", "{sql}");
         if sleeps {
-            assert!(answer["why"].as_str().unwrap().contains("timeout"), "{answer}");
+            assert!(
+                answer["why"].as_str().unwrap().contains("timeout"),
+                "{answer}"
+            );
         } else {
             screens.add_text(sql, &answer["why"]);
         }

@@ -21,8 +21,20 @@ fn replay(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
 
 /// As [`replay`], and not approved.
 fn plan(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
-    let fixed = ["replay", "--reason", "mended", "--allow-lossy", "--allow-out-of-order", "-o", "json"];
-    Whizbang::new(db).config(config).args(fixed).args(args).run()
+    let fixed = [
+        "replay",
+        "--reason",
+        "mended",
+        "--allow-lossy",
+        "--allow-out-of-order",
+        "-o",
+        "json",
+    ];
+    Whizbang::new(db)
+        .config(config)
+        .args(fixed)
+        .args(args)
+        .run()
 }
 
 /// The code of an item that was left out; null for one that was done.
@@ -33,12 +45,20 @@ fn code(output: &Output) -> Value {
 /// A dead letter of the stream of checkout `n`.
 async fn letter(db: &TestDatabase, n: u32) -> String {
     let stream: Uuid = checkout_id(n).parse().unwrap();
-    db.insert(DeadLetter::outbox().stream(stream)).await.to_string()
+    db.insert(DeadLetter::outbox().stream(stream))
+        .await
+        .to_string()
 }
 
 async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     create_tables(&db).await;
-    let states = ["COMPLETED", "FAILED", "COMPENSATING", "COMPENSATION_FAILED", "PAID"];
+    let states = [
+        "COMPLETED",
+        "FAILED",
+        "COMPENSATING",
+        "COMPENSATION_FAILED",
+        "PAID",
+    ];
     let mut letters = Vec::new();
     for (n, state) in (1..).zip(states) {
         checkout(n, state).insert(&db).await;
@@ -57,7 +77,8 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     replay(&db, CONFIG, &[&letters[2], INCLUDE]).expect_status(0);
     // A filter plans many: they are skipped and counted, and the others are done.
     let open = letter(&db, 5).await;
-    let output = replay(&db, CONFIG, &["--table", "outbox", "--status", "pending"]).expect_status(3);
+    let output =
+        replay(&db, CONFIG, &["--table", "outbox", "--status", "pending"]).expect_status(3);
     let summary = &output.json()["summary"];
     let counts = ["matched", "done", "skipped"].map(|key| summary[key].clone());
     assert_eq!(counts, [json!(4), json!(1), json!(3)], "{}", output.stdout);
@@ -76,17 +97,41 @@ async fn unreadable_sagas_stop_the_replay() {
     checkout(1, "COMPENSATING").insert(&db).await;
     let dead = letter(&db, 1).await;
     // The filter's first match, which belongs to no saga.
-    db.insert(DeadLetter::outbox().column("stream_id", json!(null)).at("-1h")).await;
-    let planned = plan(&db, CONFIG, &["--table", "outbox", "--status", "pending", "--plan-only"]);
-    let planned = planned.expect_status(0).json()["summary"]["operation_id"].as_str().unwrap().to_owned();
+    db.insert(
+        DeadLetter::outbox()
+            .column("stream_id", json!(null))
+            .at("-1h"),
+    )
+    .await;
+    let planned = plan(
+        &db,
+        CONFIG,
+        &["--table", "outbox", "--status", "pending", "--plan-only"],
+    );
+    let planned = planned.expect_status(0).json()["summary"]["operation_id"]
+        .as_str()
+        .unwrap()
+        .to_owned();
     // A query that would change something is refused by the server, within our own transaction too.
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
     let slow = CONFIG.replacen("sla =", "timeout = \"50ms\"\nsla =", 1);
     let configurations = [
         (format!("{CONFIG}\ntable = 5"), 78, "saga"),
-        (CONFIG.replace("FROM checkouts", "FROM gone"), 78, "[saga.checkout]"),
-        (CONFIG.replace("SELECT id AS", "SELECT nextval('numbers') AS n, id AS"), 78, "[saga.checkout]"),
-        (slow.replace("FROM checkouts", "FROM pg_sleep(1), checkouts"), 10, "`timeout`"),
+        (
+            CONFIG.replace("FROM checkouts", "FROM gone"),
+            78,
+            "[saga.checkout]",
+        ),
+        (
+            CONFIG.replace("SELECT id AS", "SELECT nextval('numbers') AS n, id AS"),
+            78,
+            "[saga.checkout]",
+        ),
+        (
+            slow.replace("FROM checkouts", "FROM pg_sleep(1), checkouts"),
+            10,
+            "`timeout`",
+        ),
     ];
     let before = db.checksum_wh_tables().await;
     for (config, status, told) in &configurations {
@@ -110,7 +155,10 @@ async fn unreadable_sagas_stop_the_replay() {
     // A projection is part of no saga, and catches up whatever the query runs into.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
-    let projection = db.insert(DeadLetter::perspective().stream(stream).event(event)).await.to_string();
+    let projection = db
+        .insert(DeadLetter::perspective().stream(stream).event(event))
+        .await
+        .to_string();
     replay(&db, &configurations[1].0, &[&projection]).expect_status(0);
     // Including closed sagas makes the query unnecessary.
     replay(&db, &configurations[0].0, &[&dead, INCLUDE]).expect_status(0);
@@ -120,11 +168,31 @@ async fn unreadable_sagas_stop_the_replay() {
 #[tokio::test]
 async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     let db = database().await;
-    let stream: Uuid = checkout(1, "COMPENSATING").insert(&db).await.parse().unwrap();
-    let dead = db.insert(DeadLetter::inbox().stream(stream)).await.to_string();
+    let stream: Uuid = checkout(1, "COMPENSATING")
+        .insert(&db)
+        .await
+        .parse()
+        .unwrap();
+    let dead = db
+        .insert(DeadLetter::inbox().stream(stream))
+        .await
+        .to_string();
     let ask = |more: &[&str]| {
-        let fixed = ["dlq", "retry-by-service", &dead, "--reason", "mended", "--yes", "-o", "json"];
-        Whizbang::new(&db).config(CONFIG).args(fixed).args(more.iter().copied()).run()
+        let fixed = [
+            "dlq",
+            "retry-by-service",
+            &dead,
+            "--reason",
+            "mended",
+            "--yes",
+            "-o",
+            "json",
+        ];
+        Whizbang::new(&db)
+            .config(CONFIG)
+            .args(fixed)
+            .args(more.iter().copied())
+            .run()
     };
     let before = db.checksum_wh_tables().await;
     assert_eq!(code(&ask(&[]).expect_status(6)), "saga-closed");
@@ -141,8 +209,14 @@ async fn a_metadata_path_also_identifies_the_saga() {
     .await;
     let config = format!("{CONFIG}messages = \"metadata.returnId\"\n");
     let of = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
-    let (closed, open) = (db.insert(of("R-1")).await.to_string(), db.insert(of("R-2")).await.to_string());
-    assert_eq!(code(&replay(&db, &config, &[&closed]).expect_status(6)), "saga-closed");
+    let (closed, open) = (
+        db.insert(of("R-1")).await.to_string(),
+        db.insert(of("R-2")).await.to_string(),
+    );
+    assert_eq!(
+        code(&replay(&db, &config, &[&closed]).expect_status(6)),
+        "saga-closed"
+    );
     replay(&db, &config, &[&open]).expect_status(0);
 }
 
@@ -153,7 +227,16 @@ async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_
     let folder = tempfile::tempdir().unwrap();
     let config = config("settle = \"1h\"", &script(folder.path(), ""));
     let compensate = ["saga", "compensate", &id, "--reason", "r", "--yes"];
-    Whizbang::new(&db).config(&config).args(compensate).run().expect_status(3);
-    let held: String = db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters").await;
-    assert_eq!(code(&replay(&db, &config, &[&held]).expect_status(6)), "saga-closed");
+    Whizbang::new(&db)
+        .config(&config)
+        .args(compensate)
+        .run()
+        .expect_status(3);
+    let held: String = db
+        .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
+        .await;
+    assert_eq!(
+        code(&replay(&db, &config, &[&held]).expect_status(6)),
+        "saga-closed"
+    );
 }

@@ -8,19 +8,41 @@ use super::{checkout, database, rows, saga};
 async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
     let db = database().await;
     for n in 1..=10 {
-        checkout(n, "COMPLETED").times(&format!("-{}m", 60 + n), "-60m").insert(&db).await;
+        checkout(n, "COMPLETED")
+            .times(&format!("-{}m", 60 + n), "-60m")
+            .insert(&db)
+            .await;
     }
     for (n, state) in [(11, "FAILED"), (12, "COMPENSATED")] {
         checkout(n, state).times("-80m", "-60m").insert(&db).await;
     }
     let money = |n: u32, state: &str, amount: &str, currency: &str| {
-        checkout(n, state).with("amount", amount).with("currency", currency)
+        checkout(n, state)
+            .with("amount", amount)
+            .with("currency", currency)
     };
     money(20, "PAID", "0.10", "EUR").insert(&db).await;
-    money(21, "COMPENSATION_FAILED", "1000000000000000000000.20", "EUR").insert(&db).await;
-    money(22, "PAID", "7", "USD").times("-2h", "-1m").insert(&db).await;
-    money(23, "COMPLETED", "500", "EUR").without("updated_at").insert(&db).await;
-    checkout(24, "PAID").with("currency", "USD").times("-2h", "-1h").insert(&db).await;
+    money(
+        21,
+        "COMPENSATION_FAILED",
+        "1000000000000000000000.20",
+        "EUR",
+    )
+    .insert(&db)
+    .await;
+    money(22, "PAID", "7", "USD")
+        .times("-2h", "-1m")
+        .insert(&db)
+        .await;
+    money(23, "COMPLETED", "500", "EUR")
+        .without("updated_at")
+        .insert(&db)
+        .await;
+    checkout(24, "PAID")
+        .with("currency", "USD")
+        .times("-2h", "-1h")
+        .insert(&db)
+        .await;
     let report = rows(&saga(&db, &["report", "--saga", "checkout", "-o", "json"]).expect_status(0));
     let row = &report[0];
     for (key, value) in [
@@ -53,9 +75,20 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
 #[tokio::test]
 async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let db = database().await;
-    checkout(1, "COMPLETED").times("-50h", "-49h").insert(&db).await;
-    checkout(2, "COMPLETED").times("-3h", "-2h").insert(&db).await;
-    checkout(3, "PAID").times("-30d", "-20d").with("amount", "5").with("currency", "EUR").insert(&db).await;
+    checkout(1, "COMPLETED")
+        .times("-50h", "-49h")
+        .insert(&db)
+        .await;
+    checkout(2, "COMPLETED")
+        .times("-3h", "-2h")
+        .insert(&db)
+        .await;
+    checkout(3, "PAID")
+        .times("-30d", "-20d")
+        .with("amount", "5")
+        .with("currency", "EUR")
+        .insert(&db)
+        .await;
     let report = |args: &[&str]| {
         let args = [&["report", "--saga", "checkout", "-o", "json"], args].concat();
         rows(&saga(&db, &args).expect_status(0)).remove(0)
@@ -63,10 +96,22 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let all = report(&["--by", "day"]);
     let periods = all["periods"].as_array().unwrap();
     assert_eq!(periods.len(), 3, "{periods:#?}");
-    assert_eq!((&periods[0]["running"], &periods[0]["at_risk"]), (&json!(1), &json!(["5 EUR"])));
-    assert!(periods[0]["from"].as_str().unwrap().ends_with("T00:00:00.000000Z"), "{periods:#?}");
+    assert_eq!(
+        (&periods[0]["running"], &periods[0]["at_risk"]),
+        (&json!(1), &json!(["5 EUR"]))
+    );
+    assert!(
+        periods[0]["from"]
+            .as_str()
+            .unwrap()
+            .ends_with("T00:00:00.000000Z"),
+        "{periods:#?}"
+    );
     let since = report(&["--since", "1d"]);
-    assert_eq!((&since["succeeded"], &since["running"]), (&json!(1), &json!(1)));
+    assert_eq!(
+        (&since["succeeded"], &since["running"]),
+        (&json!(1), &json!(1))
+    );
     assert_eq!(since["at_risk"][0]["amount"], "5");
     let table = saga(&db, &["report", "--saga", "checkout", "--by", "week"]).expect_status(0);
     assert!(table.stdout.contains("5 EUR"), "{}", table.stdout);

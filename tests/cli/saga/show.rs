@@ -15,7 +15,9 @@ on_every_era!(a_saga_and_its_messages_are_one_timeline);
 fn timeline(row: &Value) -> Vec<(String, String)> {
     let entries = row["timeline"].as_array().unwrap().iter();
     let text = |entry: &Value, key: &str| entry[key].as_str().unwrap_or_default().to_owned();
-    entries.map(|entry| (text(entry, "what"), text(entry, "detail"))).collect()
+    entries
+        .map(|entry| (text(entry, "what"), text(entry, "detail")))
+        .collect()
 }
 
 async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
@@ -30,17 +32,56 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     ))
     .await;
     db.insert(Row::stored_event(stream, 1).at("-179m")).await;
-    let waiting =
-        db.insert(WorkTable::Outbox.row().stream(stream).failed("boom").scheduled_in("1h").at("-80m")).await;
-    let dead = db.insert(DeadLetter::outbox().stream(stream).error("card declined").at("-70m")).await;
+    let waiting = db
+        .insert(
+            WorkTable::Outbox
+                .row()
+                .stream(stream)
+                .failed("boom")
+                .scheduled_in("1h")
+                .at("-80m"),
+        )
+        .await;
+    let dead = db
+        .insert(
+            DeadLetter::outbox()
+                .stream(stream)
+                .error("card declined")
+                .at("-70m"),
+        )
+        .await;
     db.insert(DeadLetter::outbox()).await;
     let shown = rows(&saga(&db, &["show", &id, "-o", "json"]).expect_status(0)).remove(0);
     let whats: Vec<String> = timeline(&shown).into_iter().map(|(what, _)| what).collect();
-    assert_eq!(whats, ["began", "event", "step", "step", "changed", "outbox", "dead letter"], "{shown:#}");
+    assert_eq!(
+        whats,
+        [
+            "began",
+            "event",
+            "step",
+            "step",
+            "changed",
+            "outbox",
+            "dead letter"
+        ],
+        "{shown:#}"
+    );
     let entries = shown["timeline"].as_array().unwrap();
-    assert_eq!((&entries[5]["message_id"], &entries[6]["dead_letter_id"]), (&json!(waiting), &json!(dead)));
-    assert!(entries[5]["detail"].as_str().unwrap().contains("boom"), "{entries:#?}");
-    assert!(entries[6]["detail"].as_str().unwrap().contains("dead-letter-pending"), "{entries:#?}");
+    assert_eq!(
+        (&entries[5]["message_id"], &entries[6]["dead_letter_id"]),
+        (&json!(waiting), &json!(dead))
+    );
+    assert!(
+        entries[5]["detail"].as_str().unwrap().contains("boom"),
+        "{entries:#?}"
+    );
+    assert!(
+        entries[6]["detail"]
+            .as_str()
+            .unwrap()
+            .contains("dead-letter-pending"),
+        "{entries:#?}"
+    );
     screens.add_text("completion", &shown["completion"]);
     assert_eq!(
         shown["steps"][1],
@@ -50,28 +91,48 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     assert!(stuck.contains("30m"), "{stuck}");
     screens.add_text("stuck", stuck);
     let table = saga(&db, &["show", &id]).expect_status(0);
-    assert!(table.stdout.contains(shown["completion"].as_str().unwrap()), "{}", table.stdout);
+    assert!(
+        table.stdout.contains(shown["completion"].as_str().unwrap()),
+        "{}",
+        table.stdout
+    );
 }
 
 #[tokio::test]
 async fn findings_are_on_the_timeline() {
     let mut screens = Screens::new();
     let db = database().await;
-    let ids = [checkout(1, "PAID").insert(&db).await, checkout(2, "PAID").insert(&db).await];
+    let ids = [
+        checkout(1, "PAID").insert(&db).await,
+        checkout(2, "PAID").insert(&db).await,
+    ];
     let config = format!(
         "{CONFIG}[[invariant]]\nname = 'odd-one'\nsaga = 'checkout'\nquery = \"SELECT '{}' AS saga_id\"\n",
         ids[0]
     );
     let run = |args: &[&str]| Whizbang::new(&db).config(&config).args(args).run();
     run(&["invariant", "check", "odd-one"]).expect_status(1);
-    run(&["finding", "resolve", &ids[0], "--evidence", "seen", "--reason", "paid by hand", "--yes"])
-        .expect_status(0);
+    run(&[
+        "finding",
+        "resolve",
+        &ids[0],
+        "--evidence",
+        "seen",
+        "--reason",
+        "paid by hand",
+        "--yes",
+    ])
+    .expect_status(0);
     let findings = |id: &str| {
         let shown = rows(&run(&["saga", "show", id, "-o", "json"]).expect_status(0)).remove(0);
-        let of_finding = timeline(&shown).into_iter().filter(|(what, _)| what == "finding");
+        let of_finding = timeline(&shown)
+            .into_iter()
+            .filter(|(what, _)| what == "finding");
         of_finding.map(|(_, detail)| detail).collect::<Vec<_>>()
     };
-    let [opened, resolved] = &findings(&ids[0])[..] else { panic!("{:?}", findings(&ids[0])) };
+    let [opened, resolved] = &findings(&ids[0])[..] else {
+        panic!("{:?}", findings(&ids[0]))
+    };
     screens.add_text("opened", opened);
     screens.add_text("resolved", resolved);
     assert!(findings(&ids[1]).is_empty());
@@ -82,9 +143,12 @@ async fn reserved_without_paid_is_shown_as_what_it_is() {
     let mut screens = Screens::new();
     let db = database().await;
     let id = checkout(1, "RESERVED").insert(&db).await;
-    db.execute(&format!("INSERT INTO orders_svc.checkout_steps VALUES ('{id}', 'RESERVED', true, now())"))
-        .await;
-    let shown = rows(&saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0)).remove(0);
+    db.execute(&format!(
+        "INSERT INTO orders_svc.checkout_steps VALUES ('{id}', 'RESERVED', true, now())"
+    ))
+    .await;
+    let shown =
+        rows(&saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0)).remove(0);
     screens.add_text("completion", &shown["completion"]);
 }
 
@@ -96,11 +160,17 @@ async fn messages_are_found_by_their_metadata() {
     )
     .await;
     let mine = |id: &str| json!({"saga": {"id": id}});
-    let row = |id: &str| WorkTable::Outbox.row().stream(uuid::Uuid::now_v7()).metadata(mine(id));
+    let row = |id: &str| {
+        WorkTable::Outbox
+            .row()
+            .stream(uuid::Uuid::now_v7())
+            .metadata(mine(id))
+    };
     let found = db.insert(row("R-1")).await;
     db.insert(row("R-2")).await;
     let config = format!("{CONFIG}messages = \"metadata.saga.id\"\n");
-    let shown = rows(&saga_with(&db, &config, &["show", "R-1", "-o", "json"]).expect_status(0)).remove(0);
+    let shown =
+        rows(&saga_with(&db, &config, &["show", "R-1", "-o", "json"]).expect_status(0)).remove(0);
     let entries = shown["timeline"].as_array().unwrap();
     assert_eq!(entries.len(), 1, "{shown:#}");
     assert_eq!(entries[0]["message_id"], json!(found));
@@ -117,6 +187,13 @@ async fn what_is_not_known_of_a_saga_is_reported() {
     let config = CONFIG.replace("FROM checkout_steps", "FROM gone");
     let output = saga_with(&db, &config, &["show", &id, "-o", "json"]).expect_status(3);
     let shown = rows(&output).remove(0);
-    assert_eq!((&shown["steps"], &shown["completion"]), (&Value::Null, &Value::Null));
-    assert!(output.stderr.contains("steps") && output.stderr.contains("gone"), "{}", output.stderr);
+    assert_eq!(
+        (&shown["steps"], &shown["completion"]),
+        (&Value::Null, &Value::Null)
+    );
+    assert!(
+        output.stderr.contains("steps") && output.stderr.contains("gone"),
+        "{}",
+        output.stderr
+    );
 }

@@ -9,10 +9,16 @@ use crate::support::screens::Screens;
 /// id → its tests, in the order of the list.
 fn tests(rows: &[Value]) -> Vec<(String, String)> {
     let names = |row: &Value| {
-        let tests = row["tests"].as_array().unwrap().iter().map(|test| test.as_str().unwrap());
+        let tests = row["tests"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|test| test.as_str().unwrap());
         tests.collect::<Vec<_>>().join(" ")
     };
-    rows.iter().map(|row| (row["saga_id"].as_str().unwrap().to_owned(), names(row))).collect()
+    rows.iter()
+        .map(|row| (row["saga_id"].as_str().unwrap().to_owned(), names(row)))
+        .collect()
 }
 
 #[tokio::test]
@@ -20,16 +26,32 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     let mut screens = Screens::new();
     let db = database().await;
     // Past its deadline and still running.
-    checkout(1, "PAID").with("deadline", &time("-5m")).insert(&db).await;
+    checkout(1, "PAID")
+        .with("deadline", &time("-5m"))
+        .insert(&db)
+        .await;
     // Waits for an event that nobody will send.
-    checkout(2, "WAITING").times("-25m", "-15m").insert(&db).await;
+    checkout(2, "WAITING")
+        .times("-25m", "-15m")
+        .insert(&db)
+        .await;
     checkout(3, "ON_HOLD").insert(&db).await;
-    checkout(4, "COMPENSATION_FAILED").times("-2h", "-90m").insert(&db).await;
+    checkout(4, "COMPENSATION_FAILED")
+        .times("-2h", "-90m")
+        .insert(&db)
+        .await;
     // Slow, but it moves.
     checkout(5, "PAID").times("-3h", "-1m").insert(&db).await;
     // Its row changes, but not its progress.
-    checkout(6, "PAID").times("-20m", "-1m").with("progress", &time("-12m")).insert(&db).await;
-    checkout(7, "COMPLETED").times("-9h", "-8h").insert(&db).await;
+    checkout(6, "PAID")
+        .times("-20m", "-1m")
+        .with("progress", &time("-12m"))
+        .insert(&db)
+        .await;
+    checkout(7, "COMPLETED")
+        .times("-9h", "-8h")
+        .insert(&db)
+        .await;
     let output = saga(&db, &["stuck", "--saga", "checkout", "-o", "json"]).expect_status(0);
     let expected = [
         (checkout_id(4), "age progress state"),
@@ -41,8 +63,10 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     let mut found = tests(&rows(&output));
     // These two began to be stuck at about the same time.
     found[1..3].sort();
-    let (mut expected, mut found): (Vec<_>, Vec<_>) =
-        (expected.map(|(id, tests)| (id, tests.to_owned())).to_vec(), found);
+    let (mut expected, mut found): (Vec<_>, Vec<_>) = (
+        expected.map(|(id, tests)| (id, tests.to_owned())).to_vec(),
+        found,
+    );
     expected.sort();
     assert_eq!(found[0].0, checkout_id(4), "longest first");
     found.sort();
@@ -53,13 +77,27 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
         (&json!(7), &json!(5), &json!(1))
     );
     assert_eq!(
-        (&summary["by_age"], &summary["by_progress"], &summary["by_state"]),
+        (
+            &summary["by_age"],
+            &summary["by_progress"],
+            &summary["by_state"]
+        ),
         (&json!(2), &json!(3), &json!(2))
     );
     let by_state = saga(&db, &["stuck", "--test", "state", "-o", "ids"]).expect_status(0);
-    assert_eq!(by_state.stdout.lines().collect::<Vec<_>>(), [checkout_id(4), checkout_id(3)]);
+    assert_eq!(
+        by_state.stdout.lines().collect::<Vec<_>>(),
+        [checkout_id(4), checkout_id(3)]
+    );
     let table = saga(&db, &["stuck", "--saga", "checkout"]).expect_status(0);
-    screens.add_text("row", table.stdout.lines().find(|line| line.contains("COMPENSATION_FAILED")).unwrap());
+    screens.add_text(
+        "row",
+        table
+            .stdout
+            .lines()
+            .find(|line| line.contains("COMPENSATION_FAILED"))
+            .unwrap(),
+    );
     screens.add_text("stderr", &table.stderr);
 }
 

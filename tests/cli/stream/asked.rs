@@ -23,10 +23,14 @@ on_every_era!(
 async fn any_id_leads_to_its_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let message = Uuid::now_v7();
-    let dead = db.insert(DeadLetter::outbox().stream(stream).source(message)).await;
+    let dead = db
+        .insert(DeadLetter::outbox().stream(stream).source(message))
+        .await;
     for id in [stream, head, event, message, dead] {
         let report = run(&db, &["stream", "blocked", &id.to_string()]);
         assert_eq!(report["data"][0]["message_id"], json!(head), "{id}");
@@ -41,78 +45,164 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         .run()
         .expect_status(4);
     screens.add(&nothing);
-    Whizbang::new(&db).args(["stream", "blocked", "no-id"]).run().expect_status(2);
+    Whizbang::new(&db)
+        .args(["stream", "blocked", "no-id"])
+        .run()
+        .expect_status(2);
 }
 
 async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
     let mut screens = Screens::new();
     let typo = Uuid::now_v7().to_string();
     for verb in ["blocked", "show"] {
-        let answer = Whizbang::new(&db).args(["stream", verb, &typo]).run().expect_status(6);
+        let answer = Whizbang::new(&db)
+            .args(["stream", verb, &typo])
+            .run()
+            .expect_status(6);
         screens.add(&answer);
     }
     let inbox = Uuid::now_v7();
     db.insert(Row::inbox().stream(inbox)).await;
     for verb in ["blocked", "show"] {
-        Whizbang::new(&db).args(["stream", verb, &inbox.to_string()]).run().expect_status(0);
+        Whizbang::new(&db)
+            .args(["stream", verb, &inbox.to_string()])
+            .run()
+            .expect_status(0);
     }
 }
 
 async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+    db.insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-9m")).await;
-    let shown = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
-    assert!(shown.stdout.contains("whizbang promote"), "{}", shown.stdout);
+    let shown = Whizbang::new(&db)
+        .args(["stream", "blocked", &stream.to_string()])
+        .run()
+        .expect_status(0);
+    assert!(
+        shown.stdout.contains("whizbang promote"),
+        "{}",
+        shown.stdout
+    );
     let (_, inbox_lane) = shown.stdout.rsplit_once("\n\ninbox").unwrap();
     assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
-    assert_eq!(inbox_lane.lines().filter(|line| !line.is_empty()).count(), 2, "{inbox_lane}");
+    assert_eq!(
+        inbox_lane.lines().filter(|line| !line.is_empty()).count(),
+        2,
+        "{inbox_lane}"
+    );
     screens.add(&shown);
-    let whole =
-        Whizbang::new(&db).args(["stream", "blocked", &stream.to_string(), "--wide"]).run().expect_status(0);
+    let whole = Whizbang::new(&db)
+        .args(["stream", "blocked", &stream.to_string(), "--wide"])
+        .run()
+        .expect_status(0);
     screens.add(&whole);
     let json = run(&db, &["stream", "blocked", &stream.to_string()]);
     let remedies = json["data"][1]["remedies"].as_array().unwrap();
-    assert_eq!(remedies.len(), 1, "nobody is alive to take it, which no verb changes");
+    assert_eq!(
+        remedies.len(),
+        1,
+        "nobody is alive to take it, which no verb changes"
+    );
 }
 
 async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
-    let report = run(&db, &["stream", "blocked", &stream.to_string(), "--schema", "orders_svc"]);
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
+    let report = run(
+        &db,
+        &[
+            "stream",
+            "blocked",
+            &stream.to_string(),
+            "--schema",
+            "orders_svc",
+        ],
+    );
     assert_eq!(
         remedy(&report["data"][0], "promote")["command"],
         format!("whizbang promote {head} --schema orders_svc --reason '..'")
     );
-    let table = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
-    assert!(table.stdout.starts_with("outbox is stuck"), "{}", table.stdout);
-    assert!(table.stdout.contains(&format!(" whizbang promote {head} --reason '..'\n")), "{}", table.stdout);
-    let ids = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string(), "-o", "ids"]).run();
+    let table = Whizbang::new(&db)
+        .args(["stream", "blocked", &stream.to_string()])
+        .run()
+        .expect_status(0);
+    assert!(
+        table.stdout.starts_with("outbox is stuck"),
+        "{}",
+        table.stdout
+    );
+    assert!(
+        table
+            .stdout
+            .contains(&format!(" whizbang promote {head} --reason '..'\n")),
+        "{}",
+        table.stdout
+    );
+    let ids = Whizbang::new(&db)
+        .args(["stream", "blocked", &stream.to_string(), "-o", "ids"])
+        .run();
     assert_eq!(ids.stdout, format!("{head}\n"));
 }
 
 async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
     for (stream, order) in [(stream, "4712"), (other, "4713")] {
-        db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+        db.insert(Row::outbox().stream(stream).at("-9m").parked())
+            .await;
         // Neither the head nor its time: the order is in a follower.
-        db.insert(Row::outbox().stream(stream).at("-8m").body(json!({"order": {"no": order}}))).await;
+        db.insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-8m")
+                .body(json!({"order": {"no": order}})),
+        )
+        .await;
     }
     let blocked = run(&db, &["stream", "blocked", "--where", "order.no=4712"]);
-    let streams: Vec<_> = blocked["data"].as_array().unwrap().iter().map(|row| &row["stream_id"]).collect();
+    let streams: Vec<_> = blocked["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| &row["stream_id"])
+        .collect();
     assert_eq!(streams, [&json!(stream)]);
     let show = run(&db, &["stream", "show", "--where", "order.no=4712"]);
     let rows = show["data"].as_array().unwrap();
     assert_eq!(rows.len(), 2, "the whole stream");
     assert!(rows.iter().all(|row| row["stream_id"] == json!(stream)));
-    let within = run(&db, &["stream", "show", &stream.to_string(), "--where", "order.no=4712"]);
-    assert_eq!(within["data"].as_array().unwrap().len(), 1, "the message alone");
+    let within = run(
+        &db,
+        &[
+            "stream",
+            "show",
+            &stream.to_string(),
+            "--where",
+            "order.no=4712",
+        ],
+    );
+    assert_eq!(
+        within["data"].as_array().unwrap().len(),
+        1,
+        "the message alone"
+    );
 
     let projection = Uuid::now_v7();
-    let event = db.insert(Row::stored_event(projection, 1).body(json!({"order": {"no": "4714"}}))).await;
-    db.insert(Row::perspective_event().stream(projection).event(event).parked()).await;
+    let event = db
+        .insert(Row::stored_event(projection, 1).body(json!({"order": {"no": "4714"}})))
+        .await;
+    db.insert(
+        Row::perspective_event()
+            .stream(projection)
+            .event(event)
+            .parked(),
+    )
+    .await;
     let blocked = run(&db, &["stream", "blocked", "--where", "order.no=4714"]);
     assert_eq!(blocked["data"][0]["stream_id"], json!(projection));
 }
@@ -121,10 +211,28 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
 async fn streams_are_explained_without_dead_letters() {
     let db = TestDatabase::new(Era::A).await;
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
-    db.insert(Row::perspective_event().stream(stream).at("-9m").parked()).await;
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
+    db.insert(Row::perspective_event().stream(stream).at("-9m").parked())
+        .await;
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["message_id"], &remedy(&lane, "promote")["command"]), (&json!(head), &Value::Null));
-    assert_eq!(run(&db, &["stream", "blocked"])["data"].as_array().unwrap().len(), 2);
-    assert_eq!(run(&db, &["stream", "show", &stream.to_string()])["data"].as_array().unwrap().len(), 2);
+    assert_eq!(
+        (&lane["message_id"], &remedy(&lane, "promote")["command"]),
+        (&json!(head), &Value::Null)
+    );
+    assert_eq!(
+        run(&db, &["stream", "blocked"])["data"]
+            .as_array()
+            .unwrap()
+            .len(),
+        2
+    );
+    assert_eq!(
+        run(&db, &["stream", "show", &stream.to_string()])["data"]
+            .as_array()
+            .unwrap()
+            .len(),
+        2
+    );
 }

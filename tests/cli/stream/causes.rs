@@ -22,12 +22,27 @@ on_every_era!(
 );
 
 async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
-    let (live, gone) = (db.insert(Row::live_instance()).await, db.insert(Row::gone_instance()).await);
-    for (holder, cause) in [(live, "dead-lease-instance-alive"), (gone, "dead-lease-not-reclaimed")] {
+    let (live, gone) = (
+        db.insert(Row::live_instance()).await,
+        db.insert(Row::gone_instance()).await,
+    );
+    for (holder, cause) in [
+        (live, "dead-lease-instance-alive"),
+        (gone, "dead-lease-not-reclaimed"),
+    ] {
         let stream = Uuid::now_v7();
-        db.insert(Row::outbox().stream(stream).at("-9m").leased_by(holder, "-2m")).await;
+        db.insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-9m")
+                .leased_by(holder, "-2m"),
+        )
+        .await;
         let lane = lane(&db, stream, WorkTable::Outbox);
-        assert_eq!((&lane["cause"], &lane["state"]), (&json!(cause), &json!("waiting")));
+        assert_eq!(
+            (&lane["cause"], &lane["state"]),
+            (&json!(cause), &json!("waiting"))
+        );
     }
 }
 
@@ -40,7 +55,11 @@ async fn without_an_instance_nothing_is_claimed(db: TestDatabase) {
         } else {
             db.insert(table.row().stream(stream).at("-9m")).await;
         }
-        assert_eq!(lane(&db, stream, table)["cause"], "unclaimed-no-instance", "{table:?}");
+        assert_eq!(
+            lane(&db, stream, table)["cause"],
+            "unclaimed-no-instance",
+            "{table:?}"
+        );
     }
 }
 
@@ -49,9 +68,18 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     Worker::start(&db).await;
     let stream = Uuid::now_v7();
     // Of two instances neither has the rank -1.
-    db.insert(Row::outbox().stream(stream).at("-9m").column("partition_number", -5)).await;
+    db.insert(
+        Row::outbox()
+            .stream(stream)
+            .at("-9m")
+            .column("partition_number", -5),
+    )
+    .await;
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["cause"], &lane["columns"]["partition_number"]), (&json!("unknown"), &json!(-5)));
+    assert_eq!(
+        (&lane["cause"], &lane["columns"]["partition_number"]),
+        (&json!("unknown"), &json!(-5))
+    );
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
 }
 
@@ -60,18 +88,38 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     Whizbang::new(&db)
-        .args(["park", &head.to_string(), "--reason", "bad address", "--actor", "ada", "--yes"])
+        .args([
+            "park",
+            &head.to_string(),
+            "--reason",
+            "bad address",
+            "--actor",
+            "ada",
+            "--yes",
+        ])
         .run()
         .expect_status(0);
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "parked");
     assert!(lane["operation_id"].is_string());
     screens.add_text("why", &lane["why"]);
-    for (change, named) in [(["park", "--until", "+2h"], true), (["retry", "--at", "+1h"], false)] {
+    for (change, named) in [
+        (["park", "--until", "+2h"], true),
+        (["retry", "--at", "+1h"], false),
+    ] {
         let record = ["--reason", "r", "--actor", "bea", "--yes"];
-        Whizbang::new(&db).args(change).args([head.to_string()]).args(record).run().expect_status(0);
+        Whizbang::new(&db)
+            .args(change)
+            .args([head.to_string()])
+            .args(record)
+            .run()
+            .expect_status(0);
         let lane = self::lane(&db, stream, WorkTable::Outbox);
-        assert_eq!(lane["why"].as_str().unwrap().contains("bea "), named, "{lane}");
+        assert_eq!(
+            lane["why"].as_str().unwrap().contains("bea "),
+            named,
+            "{lane}"
+        );
     }
 }
 
@@ -79,20 +127,47 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
 async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase) {
     let mut screens = Screens::new();
     let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
-    let head = db.insert(Row::outbox().stream(stream).occurrence_of(schedule, 1).at("-9m")).await.to_string();
-    let park = ["park", &head, "--reason", "wrong rates", "--actor", "ada", "--yes"];
+    let head = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .occurrence_of(schedule, 1)
+                .at("-9m"),
+        )
+        .await
+        .to_string();
+    let park = [
+        "park",
+        &head,
+        "--reason",
+        "wrong rates",
+        "--actor",
+        "ada",
+        "--yes",
+    ];
     Whizbang::new(&db).args(park).run().expect_status(0);
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["cause"], &lane["at_most_once"]), (&json!("parked"), &json!(schedule)));
+    assert_eq!(
+        (&lane["cause"], &lane["at_most_once"]),
+        (&json!("parked"), &json!(schedule))
+    );
     screens.add_text("why", &lane["why"]);
     screens.add_text("verdict", &lane["verdict"]);
-    let shown = Whizbang::new(&db).args(["message", "show", &head]).run().expect_status(0).stdout;
-    assert!(shown.contains(&format!("whizbang unpark {head} --break-at-most-once")), "{shown}");
+    let shown = Whizbang::new(&db)
+        .args(["message", "show", &head])
+        .run()
+        .expect_status(0)
+        .stdout;
+    assert!(
+        shown.contains(&format!("whizbang unpark {head} --break-at-most-once")),
+        "{shown}"
+    );
 }
 
 async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+    db.insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
     let (role, url) = db.create_role().await;
     let dead_letters = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -110,6 +185,9 @@ async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDataba
             .expect_status(0)
             .json()
     };
-    assert_eq!(reader(&["stream", "blocked", &stream.to_string()])["data"][0]["cause"], "parked");
+    assert_eq!(
+        reader(&["stream", "blocked", &stream.to_string()])["data"][0]["cause"],
+        "parked"
+    );
     assert_eq!(reader(&["stream", "blocked"])["data"][0]["cause"], "parked");
 }

@@ -19,24 +19,32 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     let mut screens = Screens::per_era();
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
-    let row = Row::outbox().stream(stream).at("-1h").column("coalesce_group", "totals");
+    let row = Row::outbox()
+        .stream(stream)
+        .at("-1h")
+        .column("coalesce_group", "totals");
     let grouped = db.insert(row.scheduled_in("4m")).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
     // It is on its way, whatever waits for it meanwhile.
     assert_eq!(told(&db, grouped, "coalesce worker"), [false; 4]);
     screens.add_text("next", next_step(&db, grouped));
     for since in ["now() - interval '20 minutes'", "NULL"] {
-        db.execute(&format!("UPDATE wh_outbox SET scheduled_for = {since} WHERE coalesce_group IS NOT NULL"))
-            .await;
+        db.execute(&format!(
+            "UPDATE wh_outbox SET scheduled_for = {since} WHERE coalesce_group IS NOT NULL"
+        ))
+        .await;
         assert_eq!(told(&db, grouped, "coalesce worker"), [true; 4], "{since}");
     }
 }
 
 async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
-    let hog = db.insert(Row::inbox().column("stream_id", Value::Null).at("-9m")).await;
+    let hog = db
+        .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
+        .await;
     if db.era() >= Era::D {
-        db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50").await;
+        db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50")
+            .await;
     }
     let cure = format!("promote {hog} --table inbox");
     assert_eq!(told(&db, hog, &cure), [db.era() >= Era::D; 4]);
@@ -50,12 +58,22 @@ fn next_step(db: &TestDatabase, message: Uuid) -> Value {
 /// Whether `words` appears in the overview, the stream list, `message show` and `doctor`.
 fn told(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
     let message = message.to_string();
-    let looks: [&[&str]; 4] =
-        [&["overview"], &["stream", "blocked", "--stalled"], &["message", "show", &message], &["doctor"]];
+    let looks: [&[&str]; 4] = [
+        &["overview"],
+        &["stream", "blocked", "--stalled"],
+        &["message", "show", &message],
+        &["doctor"],
+    ];
     looks.map(|look| {
-        let output = Whizbang::new(db).args(look.iter().copied()).run().expect_status(0);
+        let output = Whizbang::new(db)
+            .args(look.iter().copied())
+            .run()
+            .expect_status(0);
         let said = format!("{} {}", output.stdout, output.stderr);
-        said.split_whitespace().collect::<Vec<_>>().join(" ").contains(words)
+        said.split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ")
+            .contains(words)
     })
 }
 
@@ -64,17 +82,35 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
-    db.insert(Row::stored_event(stream, 1).id(event).column("commit_sequence", Value::Null)).await;
-    let held = Row::outbox().id(event).stream(stream).at("-9m").column("sequence_hold_until", time("1h"));
+    db.insert(
+        Row::stored_event(stream, 1)
+            .id(event)
+            .column("commit_sequence", Value::Null),
+    )
+    .await;
+    let held = Row::outbox()
+        .id(event)
+        .stream(stream)
+        .at("-9m")
+        .column("sequence_hold_until", time("1h"));
     db.insert(held).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(told(&db, event, "commit stamper"), [true; 4]);
     let explained = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
-        (&explained["cause"], &explained["state"], &explained["followers"]),
-        (&json!("awaits-commit-sequence"), &json!("blocked"), &json!(1))
+        (
+            &explained["cause"],
+            &explained["state"],
+            &explained["followers"]
+        ),
+        (
+            &json!("awaits-commit-sequence"),
+            &json!("blocked"),
+            &json!(1)
+        )
     );
-    db.execute("UPDATE wh_event_store SET commit_sequence = 1").await;
+    db.execute("UPDATE wh_event_store SET commit_sequence = 1")
+        .await;
     assert_eq!(told(&db, event, "commit stamper"), [false; 4]);
 }
 
@@ -110,12 +146,20 @@ async fn partitions_without_a_live_owner_are_named() {
     };
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
         db.execute(&hand_over(deadline)).await;
-        assert_eq!(lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue", is_overdue);
-        assert_eq!(told(&db, message, "is late handing over"), [is_overdue, is_overdue, false, is_overdue]);
+        assert_eq!(
+            lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue",
+            is_overdue
+        );
+        assert_eq!(
+            told(&db, message, "is late handing over"),
+            [is_overdue, is_overdue, false, is_overdue]
+        );
         screens.add_text(deadline, next_step(&db, message));
     }
-    db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0").await;
+    db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0")
+        .await;
     // Without the setting the map decides nothing.
-    db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'").await;
+    db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'")
+        .await;
     assert_eq!(told(&db, message, "partition 0"), [false; 4]);
 }

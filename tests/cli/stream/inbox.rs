@@ -13,7 +13,10 @@ use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(an_inbox_runs_past_a_parked_row, each_cause_of_an_inbox_row_is_reported_in_words);
+on_every_era!(
+    an_inbox_runs_past_a_parked_row,
+    each_cause_of_an_inbox_row_is_reported_in_words
+);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure);
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the others.
@@ -21,8 +24,12 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();
     let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
-    let looks: [&[&str]; 4] =
-        [&["overview"], &["stream", "blocked", "--stalled"], &["message", "show", &other], &["doctor"]];
+    let looks: [&[&str]; 4] = [
+        &["overview"],
+        &["stream", "blocked", "--stalled"],
+        &["message", "show", &other],
+        &["doctor"],
+    ];
     let told = |hog: &str| {
         looks.map(|look| {
             let output = run(look);
@@ -34,11 +41,23 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
                 .contains(&format!("promote {hog} --table inbox"))
         })
     };
-    let hog = Row::inbox().column("stream_id", Value::Null).column("priority", 50);
+    let hog = Row::inbox()
+        .column("stream_id", Value::Null)
+        .column("priority", 50);
     let hog = db.insert(hog).await.to_string();
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
     assert_eq!(told(&hog), [true; 4]);
-    let cure = ["promote", &hog, "--table", "inbox", "--generation", "1", "--reason", "r", "--yes"];
+    let cure = [
+        "promote",
+        &hog,
+        "--table",
+        "inbox",
+        "--generation",
+        "1",
+        "--reason",
+        "r",
+        "--yes",
+    ];
     run(&cure).expect_status(0);
     assert_eq!(told(&hog), [false; 4]);
     assert_eq!(worker.claim(WorkTable::Inbox).await.len(), 1);
@@ -48,16 +67,27 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
-    let parked = db.insert(Row::inbox().stream(stream).at("-9m").parked()).await;
+    let parked = db
+        .insert(Row::inbox().stream(stream).at("-9m").parked())
+        .await;
     let later = db.insert(Row::inbox().stream(stream).at("-8m")).await;
     let lane = lane(&db, stream, WorkTable::Inbox);
-    assert_eq!((&lane["cause"], &lane["message_id"]), (&json!("parked"), &json!(parked)));
-    assert_eq!((&lane["blockers"], &lane["followers"]), (&Value::Null, &Value::Null));
+    assert_eq!(
+        (&lane["cause"], &lane["message_id"]),
+        (&json!("parked"), &json!(parked))
+    );
+    assert_eq!(
+        (&lane["blockers"], &lane["followers"]),
+        (&Value::Null, &Value::Null)
+    );
     screens.add_text("verdict", &lane["verdict"]);
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([later]));
     assert_eq!(remedy(&lane, "retry")["claimable"], 1);
     follow(&db, &lane, "retry");
-    assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([parked]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Inbox).await,
+        set([parked])
+    );
 }
 
 #[tokio::test]
@@ -65,10 +95,18 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
-    let id = db.insert(Row::inbox().stream(stream).at("-9m").without_state()).await;
+    let id = db
+        .insert(Row::inbox().stream(stream).at("-9m").without_state())
+        .await;
     let lane = lane(&db, stream, WorkTable::Inbox);
-    assert_eq!((&lane["cause"], &lane["message_id"]), (&json!("never-state-missing"), &json!(id)));
-    assert!(remedy(&lane, "promote")["command"].is_null(), "the function would destroy it");
+    assert_eq!(
+        (&lane["cause"], &lane["message_id"]),
+        (&json!("never-state-missing"), &json!(id))
+    );
+    assert!(
+        remedy(&lane, "promote")["command"].is_null(),
+        "the function would destroy it"
+    );
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
     follow(&db, &lane, "retry");
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([id]));
@@ -78,13 +116,19 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
 async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
-    let id = db.insert(Row::inbox().column("stream_id", Value::Null).at("-9m")).await;
+    let id = db
+        .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
+        .await;
     assert_eq!(explain(&db, id)[0]["cause"], "unclaimed");
     // The second has no share in partition 0, and owns some stream.
     let second = db.insert(Row::live_instance().id(Uuid::max())).await;
-    db.insert(Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("5m"))).await;
+    db.insert(Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("5m")))
+        .await;
     let lanes = explain(&db, id);
-    assert_eq!((&lanes[0]["cause"], &lanes[0]["stalled"]), (&json!("never-no-stream"), &json!(true)));
+    assert_eq!(
+        (&lanes[0]["cause"], &lanes[0]["stalled"]),
+        (&json!("never-no-stream"), &json!(true))
+    );
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
 }
 
@@ -98,7 +142,10 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let told = |id: Uuid| {
         let lane = explain(&db, id).remove(0);
         let text = |key: &str| lane[key].as_str().unwrap().to_owned();
-        (text("cause"), format!("{}; {}", text("verdict"), text("why")))
+        (
+            text("cause"),
+            format!("{}; {}", text("verdict"), text("why")),
+        )
     };
     let (cause, words) = told(idle);
     assert_eq!(cause, "unclaimed-no-instance");
@@ -107,14 +154,23 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let live = db.insert(alive(Row::live_instance())).await;
     let owner = db.insert(alive(Row::live_instance().id(Uuid::max()))).await;
     let owned = Uuid::now_v7();
-    db.insert(Row::active_stream(owned, Some(owner)).column("lease_expiry", time("1h"))).await;
+    db.insert(Row::active_stream(owned, Some(owner)).column("lease_expiry", time("1h")))
+        .await;
     let schedule = db.insert(Row::schedule(1)).await;
-    let endless = row().leased_by(live, "1h").column("lease_expiry", Value::Null);
+    let endless = row()
+        .leased_by(live, "1h")
+        .column("lease_expiry", Value::Null);
     for (row, expected) in [
-        (row().failed("boom").attempts(2).scheduled_in("2m"), "retry-scheduled"),
+        (
+            row().failed("boom").attempts(2).scheduled_in("2m"),
+            "retry-scheduled",
+        ),
         (row().scheduled_in("2m"), "retry-scheduled"),
         (row().parked(), "parked"),
-        (row().occurrence_of(schedule, 1).failed("boom").parked(), "at-most-once"),
+        (
+            row().occurrence_of(schedule, 1).failed("boom").parked(),
+            "at-most-once",
+        ),
         (row().leased_by(live, "1h"), "live-lease"),
         (row().leased_by(gone, "1h"), "dead-lease-instance-gone"),
         (row().leased_by(gone, "-5m"), "dead-lease-not-reclaimed"),

@@ -23,17 +23,28 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 fn run(db: &TestDatabase, args: &[&str]) -> Value {
-    Whizbang::new(db).args(args).args(["-o", "json"]).run().expect_status(0).json()
+    Whizbang::new(db)
+        .args(args)
+        .args(["-o", "json"])
+        .run()
+        .expect_status(0)
+        .json()
 }
 
 /// The lanes of `stream blocked ID`.
 fn explain(db: &TestDatabase, id: Uuid) -> Vec<Value> {
-    run(db, &["stream", "blocked", &id.to_string()])["data"].as_array().unwrap().clone()
+    run(db, &["stream", "blocked", &id.to_string()])["data"]
+        .as_array()
+        .unwrap()
+        .clone()
 }
 
 /// The lane of one table.
 fn lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
-    let name = table.name().trim_start_matches("wh_").trim_end_matches("_events");
+    let name = table
+        .name()
+        .trim_start_matches("wh_")
+        .trim_end_matches("_events");
     let lanes = explain(db, id);
     lanes
         .iter()
@@ -43,16 +54,32 @@ fn lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
 }
 
 fn remedy<'v>(lane: &'v Value, name: &str) -> &'v Value {
-    lane["remedies"].as_array().unwrap().iter().find(|remedy| remedy["remedy"] == name).unwrap()
+    lane["remedies"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .find(|remedy| remedy["remedy"] == name)
+        .unwrap()
 }
 
 /// Runs the command of a remedy as it is printed.
 fn follow(db: &TestDatabase, lane: &Value, name: &str) {
     let command = remedy(lane, name)["command"].as_str().unwrap();
-    let words = command.strip_prefix("whizbang ").unwrap().replace("'..'", "test");
+    let words = command
+        .strip_prefix("whizbang ")
+        .unwrap()
+        .replace("'..'", "test");
     // Where the schema tells no generation the command has a place for it.
-    assert_eq!(words.contains("--generation"), name == "promote", "{command}");
-    Whizbang::new(db).args(words.split(' ')).args(["--yes"]).run().expect_status(0);
+    assert_eq!(
+        words.contains("--generation"),
+        name == "promote",
+        "{command}"
+    );
+    Whizbang::new(db)
+        .args(words.split(' '))
+        .args(["--yes"])
+        .run()
+        .expect_status(0);
 }
 
 /// All that one worker gets from the table, claim after claim, until there is no more.

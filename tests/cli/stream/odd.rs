@@ -41,7 +41,8 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                 }
             };
             // Nothing blocks an inbox: the stream is blocked by its outbox.
-            db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+            db.insert(Row::outbox().stream(stream).at("-9m").parked())
+                .await;
             let row = match table {
                 // A projection has no documents of its own; its event has.
                 WorkTable::Perspective => {
@@ -50,13 +51,23 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                 }
                 _ => written(table.row()),
             };
-            let id = db.insert(row.stream(stream).attempts(12).failures(12)).await;
+            let id = db
+                .insert(row.stream(stream).attempts(12).failures(12))
+                .await;
             let condition = format!("order.no={value}");
-            assert_eq!(streams("blocked", &condition), [stream.to_string()], "{value}");
+            assert_eq!(
+                streams("blocked", &condition),
+                [stream.to_string()],
+                "{value}"
+            );
             assert_eq!(streams("show", &condition), [stream.to_string()], "{value}");
             let poison = run(&db, &["poison", "list", "--where", &condition]);
-            let found: Vec<_> =
-                poison["data"].as_array().unwrap().iter().map(|row| &row["message_id"]).collect();
+            let found: Vec<_> = poison["data"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|row| &row["message_id"])
+                .collect();
             assert_eq!(found, [&json!(id)], "{value}");
         }
     }
@@ -67,7 +78,13 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
 async fn the_where_flag_says_when_it_hits_its_limit() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
-    let id = db.insert(Row::outbox().stream(Uuid::now_v7()).metadata(json!({"tenant": "zeta"}))).await;
+    let id = db
+        .insert(
+            Row::outbox()
+                .stream(Uuid::now_v7())
+                .metadata(json!({"tenant": "zeta"})),
+        )
+        .await;
     db.execute(&format!(
         "CREATE TEMP TABLE copy AS SELECT * FROM wh_outbox WHERE message_id = '{id}';
          INSERT INTO wh_outbox SELECT (jsonb_populate_record(copy, jsonb_build_object('message_id', gen_random_uuid()))).*
@@ -75,22 +92,32 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
     ))
     .await;
     let show = |condition: &str| {
-        let show = Whizbang::new(&db).args(["stream", "show", "--limit", "1", "--where", condition]);
+        let show =
+            Whizbang::new(&db).args(["stream", "show", "--limit", "1", "--where", condition]);
         let stderr = show.run().expect_status(0).stderr;
         // The cursor of the next page differs between runs.
-        stderr.lines().filter(|line| !line.contains("--after")).collect::<Vec<_>>().join("\n")
+        stderr
+            .lines()
+            .filter(|line| !line.contains("--after"))
+            .collect::<Vec<_>>()
+            .join("\n")
     };
     screens.add_text("1001 matches", show("tenant=zeta"));
-    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'")).await;
+    db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
+        .await;
     screens.add_text("1000 matches", show("tenant=zeta"));
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
-    let odd = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+    let odd = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
     let behind = db.insert(Row::outbox().stream(stream).at("-8m")).await;
-    let good = db.insert(Row::outbox().stream(other).at("-7m").parked()).await;
+    let good = db
+        .insert(Row::outbox().stream(other).at("-7m").parked())
+        .await;
     let letter = db.insert(DeadLetter::outbox().stream(stream)).await;
     db.execute(&format!(
         "ALTER TABLE wh_outbox ALTER status DROP NOT NULL;
@@ -100,43 +127,89 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     ))
     .await;
     let report = |args: &[&str]| {
-        let output = Whizbang::new(&db).args(args).args(["-o", "json"]).run().expect_status(0);
-        (output.json()["data"].as_array().unwrap().clone(), output.stderr)
+        let output = Whizbang::new(&db)
+            .args(args)
+            .args(["-o", "json"])
+            .run()
+            .expect_status(0);
+        (
+            output.json()["data"].as_array().unwrap().clone(),
+            output.stderr,
+        )
     };
     let (blocked, stderr) = report(&["stream", "blocked"]);
-    let heads: Vec<_> = blocked.iter().map(|row| (&row["message_id"], &row["stream_id"])).collect();
-    assert_eq!(heads, [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]);
+    let heads: Vec<_> = blocked
+        .iter()
+        .map(|row| (&row["message_id"], &row["stream_id"]))
+        .collect();
+    assert_eq!(
+        heads,
+        [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]
+    );
     assert_eq!(blocked[0]["cause"], Value::Null, "nothing is claimed of it");
     assert!(stderr.contains(&odd.to_string()), "{stderr}");
 
     let (rows, stderr) = report(&["stream", "show", &stream.to_string()]);
     let shown = |id: &Value| rows.iter().find(|row| &row["message_id"] == id).unwrap();
-    assert!(shown(&json!(odd))["error"].as_str().unwrap().contains("status"), "{rows:?}");
+    assert!(
+        shown(&json!(odd))["error"]
+            .as_str()
+            .unwrap()
+            .contains("status"),
+        "{rows:?}"
+    );
     assert_eq!(shown(&json!(behind))["state"], "blocked");
-    let dead = rows.iter().find(|row| row["dead_letter_id"] == json!(letter)).unwrap();
-    assert!(dead["error"].as_str().unwrap().contains("failure_reason"), "{dead}");
+    let dead = rows
+        .iter()
+        .find(|row| row["dead_letter_id"] == json!(letter))
+        .unwrap();
+    assert!(
+        dead["error"].as_str().unwrap().contains("failure_reason"),
+        "{dead}"
+    );
     screens.add_text("stream show", stderr);
 
     let (message, _) = report(&["message", "show", &odd.to_string()]);
     let next = message[0]["next"].to_string();
     assert!(next.contains(&odd.to_string()), "{message:?}");
     screens.add_text("next", next);
-    let one = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
+    let one = Whizbang::new(&db)
+        .args(["stream", "blocked", &stream.to_string()])
+        .run()
+        .expect_status(0);
     screens.add(&one);
 }
 
 async fn paging_continues_after_any_name(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for name in ["a\u{1b}[2J\n", "b~%7E`'\u{202e}", "c"] {
-        db.insert(Row::perspective_event().stream(stream).perspective(name).parked()).await;
+        db.insert(
+            Row::perspective_event()
+                .stream(stream)
+                .perspective(name)
+                .parked(),
+        )
+        .await;
     }
-    for command in [&["stream", "blocked"][..], &["stream", "show", &stream.to_string()]] {
+    for command in [
+        &["stream", "blocked"][..],
+        &["stream", "show", &stream.to_string()],
+    ] {
         let (mut seen, mut after) = (BTreeSet::new(), None::<String>);
         loop {
             let mut words = [command, &["--limit", "1"]].concat();
-            words.extend(after.as_deref().map(|cursor| ["--after", cursor]).iter().flatten());
+            words.extend(
+                after
+                    .as_deref()
+                    .map(|cursor| ["--after", cursor])
+                    .iter()
+                    .flatten(),
+            );
             let page = run(&db, &words);
-            let name = page["data"][0]["perspective_name"].as_str().unwrap().to_owned();
+            let name = page["data"][0]["perspective_name"]
+                .as_str()
+                .unwrap()
+                .to_owned();
             assert!(seen.insert(name), "{page}");
             after = page["page"]["next"].as_str().map(str::to_owned);
             if after.is_none() {
@@ -150,12 +223,23 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
 async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDatabase) {
     let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
     let metadata = json!({"ScheduleId": schedule, "DeliveryGuarantee": 1});
-    let occurrence = |at: &str| Row::outbox().stream(stream).at(at).metadata(metadata.clone());
+    let occurrence = |at: &str| {
+        Row::outbox()
+            .stream(stream)
+            .at(at)
+            .metadata(metadata.clone())
+    };
     db.insert(occurrence("-9m").failed("boom").parked()).await;
     db.insert(occurrence("-8m")).await;
-    assert_eq!(run(&db, &["stream", "blocked"])["data"][0]["cause"], "at-most-once");
+    assert_eq!(
+        run(&db, &["stream", "blocked"])["data"][0]["cause"],
+        "at-most-once"
+    );
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["at_most_once"], &lane["later_occurrences"]), (&json!(schedule), &json!(1)));
+    assert_eq!(
+        (&lane["at_most_once"], &lane["later_occurrences"]),
+        (&json!(schedule), &json!(1))
+    );
     let dead = db.insert(DeadLetter::outbox().metadata(metadata)).await;
     let shown = run(&db, &["dlq", "show", &dead.to_string()]);
     assert_eq!(shown["data"][0]["at_most_once"], json!(schedule));

@@ -30,7 +30,9 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = |at: &str| Row::outbox().stream(stream).at(at);
     let first = db.insert(row("-9m")).await;
-    let head = db.insert(row("-8m").parked().failed("boom\n at X").attempts(3)).await;
+    let head = db
+        .insert(row("-8m").parked().failed("boom\n at X").attempts(3))
+        .await;
     let (third, fourth) = (db.insert(row("-7m")).await, db.insert(row("-6m")).await);
 
     let lane = lane(&db, stream, WorkTable::Outbox);
@@ -43,34 +45,62 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
         json!(head),
         "the head is the earliest row that blocks, not the earliest row"
     );
-    assert_eq!((&lane["followers"], &lane["followers_exact"]), (&json!(2), &json!(true)));
-    assert_eq!((&lane["waiting"], &lane["blockers"], &lane["error"]), (&json!(4), &json!(1), &json!("boom")));
+    assert_eq!(
+        (&lane["followers"], &lane["followers_exact"]),
+        (&json!(2), &json!(true))
+    );
+    assert_eq!(
+        (&lane["waiting"], &lane["blockers"], &lane["error"]),
+        (&json!(4), &json!(1), &json!("boom"))
+    );
     assert_eq!(remedy(&lane, "wait")["claimable"], 0);
     assert_eq!(remedy(&lane, "retry")["claimable"], 3);
     assert_eq!(remedy(&lane, "promote")["claimable"], 2);
     assert_eq!(remedy(&lane, "promote")["still_blocked_by"], 0);
 
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([first]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([first])
+    );
     follow(&db, &lane, "promote");
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([third, fourth]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([third, fourth])
+    );
 }
 
 async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let row = |at: &str| Row::outbox().stream(stream).at(at);
-    let head = db.insert(row("-8m").scheduled_in("4m").failed("boom").attempts(10)).await;
+    let head = db
+        .insert(row("-8m").scheduled_in("4m").failed("boom").attempts(10))
+        .await;
     let follower = db.insert(row("-7m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("retry-scheduled"), &json!(false)));
+    assert_eq!(
+        (&lane["cause"], &lane["stalled"]),
+        (&json!("retry-scheduled"), &json!(false))
+    );
     assert_eq!(lane["next_at"], lane["scheduled_for"]);
-    assert!(lane["why"].as_str().unwrap().contains(" 5m"), "{}", lane["why"]);
-    assert_eq!(remedy(&lane, "wait")["claimable"], 1, "its own next claim dead-letters it");
+    assert!(
+        lane["why"].as_str().unwrap().contains(" 5m"),
+        "{}",
+        lane["why"]
+    );
+    assert_eq!(
+        remedy(&lane, "wait")["claimable"],
+        1,
+        "its own next claim dead-letters it"
+    );
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
     // It is at the cap, so the command has the flag without which retry refuses.
     follow(&db, &lane, "retry");
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([head, follower]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([head, follower])
+    );
 }
 
 async fn further_blockers_go_on_blocking(db: TestDatabase) {
@@ -84,34 +114,63 @@ async fn further_blockers_go_on_blocking(db: TestDatabase) {
     db.insert(row("-6m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["blockers"], &lane["followers"]), (&json!(2), &json!(3)));
+    assert_eq!(
+        (&lane["blockers"], &lane["followers"]),
+        (&json!(2), &json!(3))
+    );
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
     let promote = remedy(&lane, "promote");
-    assert_eq!((&promote["claimable"], &promote["still_blocked_by"]), (&json!(1), &json!(1)));
+    assert_eq!(
+        (&promote["claimable"], &promote["still_blocked_by"]),
+        (&json!(1), &json!(1))
+    );
     screens.add_text("effect", &promote["effect"]);
     follow(&db, &lane, "promote");
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([between]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([between])
+    );
 }
 
 async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let other = db.insert(Row::live_instance().id(Uuid::max())).await;
-    let leased = db.insert(Row::outbox().stream(stream).at("-9m").leased_by(other, "5m")).await;
-    let follower =
-        db.insert(Row::outbox().stream(stream).at("-8m").column("partition_number", Value::Null)).await;
+    let leased = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-9m")
+                .leased_by(other, "5m"),
+        )
+        .await;
+    let follower = db
+        .insert(
+            Row::outbox()
+                .stream(stream)
+                .at("-8m")
+                .column("partition_number", Value::Null),
+        )
+        .await;
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["state"], &lane["followers"]), (&json!("waiting"), &Value::Null));
+    assert_eq!(
+        (&lane["state"], &lane["followers"]),
+        (&json!("waiting"), &Value::Null)
+    );
     let show = run(&db, &["stream", "show", &stream.to_string()]);
     assert_eq!(show["data"][0]["state"], "live-lease");
     assert_eq!(show["data"][0]["message_id"], json!(leased));
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([follower]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([follower])
+    );
 }
 
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let (stream, at) = (Uuid::now_v7(), crate::support::row::time("-5m"));
-    db.insert(Row::outbox().stream(stream).at(&at).parked()).await;
+    db.insert(Row::outbox().stream(stream).at(&at).parked())
+        .await;
     let twin = db.insert(Row::outbox().stream(stream).at(&at)).await;
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["followers"], 0);
@@ -122,21 +181,35 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let schedule = db.insert(Row::schedule(1)).await;
-    let occurrence = |at: &str| Row::outbox().stream(stream).at(at).occurrence_of(schedule, 1);
+    let occurrence = |at: &str| {
+        Row::outbox()
+            .stream(stream)
+            .at(at)
+            .occurrence_of(schedule, 1)
+    };
     let head = db.insert(occurrence("-9m").failed("boom").parked()).await;
     db.insert(Row::schedule_run(schedule, head)).await;
     let later = db.insert(occurrence("-8m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
-    assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("at-most-once"), &json!(true)));
-    assert_eq!((&lane["at_most_once"], &lane["schedule_key"]), (&json!(schedule), &json!("nightly-invoice")));
+    assert_eq!(
+        (&lane["cause"], &lane["stalled"]),
+        (&json!("at-most-once"), &json!(true))
+    );
+    assert_eq!(
+        (&lane["at_most_once"], &lane["schedule_key"]),
+        (&json!(schedule), &json!("nightly-invoice"))
+    );
     assert!(lane["next_fire_at"].is_string() && lane["fired_at"].is_string());
     assert_eq!(lane["later_occurrences"], 1);
     let retry = remedy(&lane, "retry")["command"].as_str().unwrap();
     assert!(retry.contains("--break-at-most-once"), "{retry}");
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
     follow(&db, &lane, "promote");
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([later]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([later])
+    );
 }
 
 async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
@@ -146,14 +219,26 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     let free = db.insert(row("-8m")).await;
     let lanes = explain(&db, free);
     assert_eq!(lanes.len(), 1);
-    assert_eq!((&lanes[0]["message_id"], &lanes[0]["stream_id"]), (&json!(free), &Value::Null));
+    assert_eq!(
+        (&lanes[0]["message_id"], &lanes[0]["stream_id"]),
+        (&json!(free), &Value::Null)
+    );
     assert_ne!(lanes[0]["state"], "blocked");
     let lane = &explain(&db, parked)[0];
-    assert_eq!((&lane["state"], &lane["cause"]), (&json!("stalled"), &json!("parked")));
+    assert_eq!(
+        (&lane["state"], &lane["cause"]),
+        (&json!("stalled"), &json!("parked"))
+    );
     assert_eq!(lane["followers"], Value::Null);
     let listed = run(&db, &["stream", "blocked"]);
-    assert_eq!((&listed["data"][0]["message_id"], &listed["data"][1]), (&json!(parked), &Value::Null));
-    assert_eq!((&listed["summary"]["stalled"], &listed["summary"]["blocked"]), (&json!(1), &json!(0)));
+    assert_eq!(
+        (&listed["data"][0]["message_id"], &listed["data"][1]),
+        (&json!(parked), &Value::Null)
+    );
+    assert_eq!(
+        (&listed["summary"]["stalled"], &listed["summary"]["blocked"]),
+        (&json!(1), &json!(0))
+    );
 }
 
 /// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from D on it does not.
@@ -162,23 +247,55 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     let blocks = db.era() == Era::C;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
-    let row = Row::outbox().stream(stream).at("-9m").scheduled_in("4m").column("coalesce_group", "totals");
+    let row = Row::outbox()
+        .stream(stream)
+        .at("-9m")
+        .scheduled_in("4m")
+        .column("coalesce_group", "totals");
     let grouped = db.insert(row).await;
     let explained = explain(&db, stream).remove(0);
     let state = if blocks { "blocked" } else { "moving" };
-    assert_eq!((&explained["cause"], &explained["state"]), (&json!("coalescing"), &json!(state)));
+    assert_eq!(
+        (&explained["cause"], &explained["state"]),
+        (&json!("coalescing"), &json!(state))
+    );
     let later = db.insert(Row::outbox().stream(stream).at("-8m")).await;
-    assert_eq!(lane(&db, stream, WorkTable::Outbox)["state"] == "blocked", blocks);
+    assert_eq!(
+        lane(&db, stream, WorkTable::Outbox)["state"] == "blocked",
+        blocks
+    );
     let listed = run(&db, &["stream", "blocked"]);
-    assert_eq!(listed["data"].as_array().unwrap().len(), usize::from(blocks), "{listed}");
-    let promote = ["promote", &grouped.to_string(), "--generation", "1", "--reason", "r"];
-    let plan = Whizbang::new(&db).args(promote).args(["--dry-run", "-o", "json"]).run().expect_status(0);
+    assert_eq!(
+        listed["data"].as_array().unwrap().len(),
+        usize::from(blocks),
+        "{listed}"
+    );
+    let promote = [
+        "promote",
+        &grouped.to_string(),
+        "--generation",
+        "1",
+        "--reason",
+        "r",
+    ];
+    let plan = Whizbang::new(&db)
+        .args(promote)
+        .args(["--dry-run", "-o", "json"])
+        .run()
+        .expect_status(0);
     screens.add_text("message", &plan.json()["data"][0]["message"]);
     if blocks {
         assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
-        Whizbang::new(&db).args(promote).args(["--yes"]).run().expect_status(0);
+        Whizbang::new(&db)
+            .args(promote)
+            .args(["--yes"])
+            .run()
+            .expect_status(0);
     }
-    assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([later]));
+    assert_eq!(
+        claim_all(&mut worker, WorkTable::Outbox).await,
+        set([later])
+    );
 }
 
 #[tokio::test]
@@ -186,24 +303,47 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
-    let second = db.insert(Row::outbox().stream(stream).at("-8m").parked()).await;
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
+    let second = db
+        .insert(Row::outbox().stream(stream).at("-8m").parked())
+        .await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id)
          SELECT gen_random_uuid(), 'X', '{}', '{}', gen_random_uuid() FROM generate_series(1, 200000)",
     )
     .await;
     let output = Whizbang::new(&db)
-        .args(["stream", "blocked", &stream.to_string(), "--scan-limit", "1ms", "-o", "json"])
+        .args([
+            "stream",
+            "blocked",
+            &stream.to_string(),
+            "--scan-limit",
+            "1ms",
+            "-o",
+            "json",
+        ])
         .run()
         .expect_status(0);
     let report = output.json();
     let lane = &report["data"][0];
-    assert_eq!((&lane["message_id"], &lane["cause"]), (&json!(head), &json!("parked")));
-    assert_eq!((&lane["followers"], &lane["followers_exact"]), (&json!(1), &json!(false)));
+    assert_eq!(
+        (&lane["message_id"], &lane["cause"]),
+        (&json!(head), &json!("parked"))
+    );
+    assert_eq!(
+        (&lane["followers"], &lane["followers_exact"]),
+        (&json!(1), &json!(false))
+    );
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
     screens.add_text("verdict", &lane["verdict"]);
     assert_eq!(remedy(lane, "promote")["claimable"], Value::Null);
-    assert!(!report["summary"]["not_searched"].as_array().unwrap().is_empty());
+    assert!(
+        !report["summary"]["not_searched"]
+            .as_array()
+            .unwrap()
+            .is_empty()
+    );
     screens.add_text("stderr", &output.stderr);
 }

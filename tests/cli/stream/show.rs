@@ -19,10 +19,21 @@ on_every_era!(
 
 async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let first = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
+    let first = db
+        .insert(Row::outbox().stream(stream).at("-9m").parked())
+        .await;
     let (dead, last) = (Uuid::now_v7(), Uuid::now_v7());
-    db.insert(Row::outbox().id(last).stream(stream).at("1s").processed("1s")).await;
-    let letter = db.insert(DeadLetter::outbox().stream(stream).source(dead).status(2)).await;
+    db.insert(
+        Row::outbox()
+            .id(last)
+            .stream(stream)
+            .at("1s")
+            .processed("1s"),
+    )
+    .await;
+    let letter = db
+        .insert(DeadLetter::outbox().stream(stream).source(dead).status(2))
+        .await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-20m")).await;
     let item = items(&db, stream, vec![Row::perspective_event()]).await[0];
 
@@ -33,15 +44,31 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
         [inbox, "inbox", 1, false, null],
         [item, "perspective", 1, false, null],
     ]);
-    let columns = ["message_id", "table", "position", "blocks", "dead_letter_id"];
+    let columns = [
+        "message_id",
+        "table",
+        "position",
+        "blocks",
+        "dead_letter_id",
+    ];
     let rows = |report: &Value| -> Vec<Value> {
         let data = report["data"].as_array().unwrap();
-        data.iter().map(|row| json!(columns.map(|column| row[column].clone()))).collect()
+        data.iter()
+            .map(|row| json!(columns.map(|column| row[column].clone())))
+            .collect()
     };
     let report = run(&db, &["stream", "show", &stream.to_string()]);
     assert_eq!(json!(rows(&report)), expected);
-    let states: Vec<_> = report["data"].as_array().unwrap().iter().map(|row| row["state"].clone()).collect();
-    assert_eq!(states[..3], [json!("parked"), json!("dead-letter-held"), json!("done")]);
+    let states: Vec<_> = report["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|row| row["state"].clone())
+        .collect();
+    assert_eq!(
+        states[..3],
+        [json!("parked"), json!("dead-letter-held"), json!("done")]
+    );
 
     let mut paged = Vec::new();
     let mut after = None::<String>;
@@ -53,7 +80,11 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
             "--limit".to_owned(),
             "2".to_owned(),
         ];
-        args.extend(after.iter().flat_map(|cursor| ["--after".to_owned(), cursor.clone()]));
+        args.extend(
+            after
+                .iter()
+                .flat_map(|cursor| ["--after".to_owned(), cursor.clone()]),
+        );
         let page = run(&db, &args.iter().map(String::as_str).collect::<Vec<_>>());
         paged.extend(rows(&page));
         match page["page"]["next"].as_str() {
@@ -84,7 +115,10 @@ async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
         Row::inbox().stream(stream).at("-20m").parked(),
         Row::inbox().stream(stream).at("-19m"),
         Row::inbox().stream(stream).at("-18m").leased_by(gone, "5m"),
-        Row::inbox().stream(stream).at("-17m").leased_by(gone, "-5m"),
+        Row::inbox()
+            .stream(stream)
+            .at("-17m")
+            .leased_by(gone, "-5m"),
     ] {
         db.insert(row).await;
     }
@@ -105,7 +139,10 @@ async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
 
     let report = run(&db, &["stream", "show", &stream.to_string()]);
     for table in WorkTable::ALL {
-        let name = table.name().trim_start_matches("wh_").trim_end_matches("_events");
+        let name = table
+            .name()
+            .trim_start_matches("wh_")
+            .trim_end_matches("_events");
         let free: BTreeSet<Uuid> = report["data"]
             .as_array()
             .unwrap()

@@ -79,8 +79,13 @@ enum StreamCondition {
 }
 
 impl StreamCondition {
-    const ALL: [Self; 5] =
-        [Self::Nothing, Self::OwnerLive, Self::OwnerGone, Self::CursorLocked, Self::CursorRewinding];
+    const ALL: [Self; 5] = [
+        Self::Nothing,
+        Self::OwnerLive,
+        Self::OwnerGone,
+        Self::CursorLocked,
+        Self::CursorRewinding,
+    ];
 }
 
 /// A stream's rows in one table.
@@ -95,7 +100,11 @@ fn lanes() -> impl Strategy<Value = Vec<Lane>> {
     let around = prop_oneof![4 => Just(StreamCondition::Nothing), 2 => select(StreamCondition::ALL.to_vec())];
     let trouble = prop_oneof![1 => Just(Trouble::None), 2 => select(Trouble::ALL.to_vec())];
     let rows = prop::collection::vec((trouble, prop::bool::weighted(0.2)), 1..=ROWS);
-    let lane = (any::<Index>(), around, rows).prop_map(|(table, around, rows)| Lane { table, around, rows });
+    let lane = (any::<Index>(), around, rows).prop_map(|(table, around, rows)| Lane {
+        table,
+        around,
+        rows,
+    });
     prop::collection::vec(lane, LANES)
 }
 
@@ -112,10 +121,12 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
     let alone = number.is_multiple_of(8) && table != WorkTable::Perspective;
     match lane.around {
         StreamCondition::OwnerLive => {
-            db.insert(Row::active_stream(stream, Some(instances.live))).await;
+            db.insert(Row::active_stream(stream, Some(instances.live)))
+                .await;
         }
         StreamCondition::OwnerGone => {
-            db.insert(Row::active_stream(stream, Some(instances.gone))).await;
+            db.insert(Row::active_stream(stream, Some(instances.gone)))
+                .await;
         }
         StreamCondition::CursorLocked => {
             let cursor = Row::cursor(stream, None)
@@ -124,7 +135,8 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
             db.insert(cursor).await;
         }
         StreamCondition::CursorRewinding => {
-            db.insert(Row::cursor(stream, None).column("status", 34)).await;
+            db.insert(Row::cursor(stream, None).column("status", 34))
+                .await;
         }
         StreamCondition::Nothing => {}
     }
@@ -132,17 +144,25 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
     let mut at = time(&format!("-{}m", 200 - number));
     for (version, (trouble, twin)) in (1..).zip(&lane.rows) {
         if !twin {
-            at = time(&format!("-{}s", (200 - number) * 60 - usize::try_from(version).unwrap()));
+            at = time(&format!(
+                "-{}s",
+                (200 - number) * 60 - usize::try_from(version).unwrap()
+            ));
         }
         let row = table.row().at(&at).stream(stream);
-        let row = if alone { row.column("stream_id", Value::Null) } else { row };
+        let row = if alone {
+            row.column("stream_id", Value::Null)
+        } else {
+            row
+        };
         let row = if table == WorkTable::Perspective {
             let event = Row::stored_event(stream, version);
             let row = row.event(event.key());
             match trouble {
                 Trouble::EventMissing | Trouble::Collective => {}
                 Trouble::EventUnstamped | Trouble::EventNew => {
-                    db.insert(event.column("commit_sequence", Value::Null)).await;
+                    db.insert(event.column("commit_sequence", Value::Null))
+                        .await;
                 }
                 _ => {
                     db.insert(event).await;
@@ -166,7 +186,9 @@ fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &
         Trouble::WorkedOn => row.leased_by(instances.live, "40m"),
         Trouble::HolderGone => row.leased_by(instances.gone, "40m"),
         Trouble::LeaseRanOut => row.leased_by(instances.gone, "-5m"),
-        Trouble::LeaseWithoutEnd => row.leased_by(instances.live, "40m").column("lease_expiry", Value::Null),
+        Trouble::LeaseWithoutEnd => row
+            .leased_by(instances.live, "40m")
+            .column("lease_expiry", Value::Null),
         Trouble::Finished => row.processed("-1m"),
         Trouble::FinishedButScheduled => row.processed("-1m").scheduled_in("40m"),
         Trouble::FinishedButParked => row.processed("-1m").parked(),
@@ -194,40 +216,58 @@ fn listed(lane: &Value) -> Option<(String, String)> {
     let stands = |cause: &str| lane["state"] == "stalled" || cause.starts_with("cursor-");
     if lane["state"] == "blocked" {
         // A row that a live instance is processing is fine, but a blocker behind it counts.
-        let further = lane["further_blockers"].as_array().cloned().unwrap_or_default();
+        let further = lane["further_blockers"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
         return [lane.clone()].iter().chain(&further).map(head).find(idle);
     }
     Some(head(lane)).filter(|(_, cause)| stands(cause))
 }
 
 async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase) {
-    db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL").await;
-    let live = db.insert(Row::live_instance().column("last_heartbeat_at", time("1h"))).await;
+    db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
+        .await;
+    let live = db
+        .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
+        .await;
     let gone = db.insert(Row::gone_instance()).await;
     let instances = Instances { live, gone };
     // In era D an inbox row without stream waits for the second instance, which owns some stream.
-    let second = Row::live_instance().id(Uuid::max()).column("last_heartbeat_at", time("1h"));
+    let second = Row::live_instance()
+        .id(Uuid::max())
+        .column("last_heartbeat_at", time("1h"));
     let second = db.insert(second).await;
     let owned = Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("1h"));
     db.insert(owned).await;
 
-    let lanes = lanes().new_tree(&mut TestRunner::new(Config::default())).unwrap().current();
+    let lanes = lanes()
+        .new_tree(&mut TestRunner::new(Config::default()))
+        .unwrap()
+        .current();
     let mut subjects = Vec::new();
     for (number, lane) in lanes.iter().enumerate() {
         let ids = insert(&db, lane, &instances, number).await;
         subjects.extend(ids.into_iter().map(|id| (id, lane)));
     }
 
-    let list = run(&db, &["stream", "blocked", "--limit", "500", "--count-followers"]);
+    let list = run(
+        &db,
+        &["stream", "blocked", "--limit", "500", "--count-followers"],
+    );
     let rows = list["data"].as_array().unwrap();
     let mut explained = 0;
     for (id, lane) in subjects {
         // A lane whose rows are all done is nothing at all.
-        let report =
-            Whizbang::new(&db).args(["stream", "blocked", &id.to_string(), "-o", "json"]).run().json();
+        let report = Whizbang::new(&db)
+            .args(["stream", "blocked", &id.to_string(), "-o", "json"])
+            .run()
+            .json();
         for said in report["data"].as_array().unwrap() {
             let row = rows.iter().find(|row| {
-                ["table", "perspective_name", "stream_id"].iter().all(|key| row[*key] == said[*key])
+                ["table", "perspective_name", "stream_id"]
+                    .iter()
+                    .all(|key| row[*key] == said[*key])
                     && (!said["stream_id"].is_null() || row["message_id"] == said["message_id"])
             });
             let found = row.map(|row| {
@@ -236,7 +276,9 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
             });
             assert_eq!(found, listed(said), "{lane:?}\n{said:#}");
             explained += usize::from(row.is_some());
-            let Some(row) = row.filter(|row| row["message_id"] == said["message_id"]) else { continue };
+            let Some(row) = row.filter(|row| row["message_id"] == said["message_id"]) else {
+                continue;
+            };
             assert_eq!(
                 (&row["stalled"], &row["followers"]),
                 (&said["stalled"], &said["followers"]),
@@ -248,24 +290,36 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
 
     // The totals match the rows.
     let stalled = rows.iter().filter(|row| row["stalled"] == true).count();
-    let blocked = rows.iter().filter(|row| !row["followers"].is_null()).count();
+    let blocked = rows
+        .iter()
+        .filter(|row| !row["followers"].is_null())
+        .count();
     let numbers = json!({
         "stalled": stalled, "by_themselves": rows.len() - stalled, "blocked": blocked, "not_searched": [],
     });
     assert_eq!(list["summary"], numbers);
     let only = run(&db, &["stream", "blocked", "--limit", "500", "--stalled"]);
     let ids = |rows: &Value| -> Vec<Value> {
-        rows.as_array().unwrap().iter().map(|row| row["message_id"].clone()).collect()
+        rows.as_array()
+            .unwrap()
+            .iter()
+            .map(|row| row["message_id"].clone())
+            .collect()
     };
-    let expected: Vec<Value> =
-        rows.iter().filter(|row| row["stalled"] == true).map(|row| row["message_id"].clone()).collect();
+    let expected: Vec<Value> = rows
+        .iter()
+        .filter(|row| row["stalled"] == true)
+        .map(|row| row["message_id"].clone())
+        .collect();
     assert_eq!((ids(&only["data"]), &only["summary"]), (expected, &numbers));
 
     // The pages add up to the whole list.
     let mut paged = Vec::new();
     let mut after = Vec::new();
     loop {
-        let page = Whizbang::new(&db).args(["stream", "blocked", "--limit", "7", "-o", "json"]).args(&after);
+        let page = Whizbang::new(&db)
+            .args(["stream", "blocked", "--limit", "7", "-o", "json"])
+            .args(&after);
         let page = page.run().expect_status(0).json();
         paged.extend(ids(&page["data"]));
         assert_eq!(page["summary"], numbers);
@@ -279,27 +333,59 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
     let overview = run(&db, &["overview"]);
     assert_eq!(overview["summary"], numbers);
     let record = &overview["data"][0];
-    assert_eq!((&record["blocked_streams"], &record["stalled_streams"]), (&json!(blocked), &json!(stalled)));
+    assert_eq!(
+        (&record["blocked_streams"], &record["stalled_streams"]),
+        (&json!(blocked), &json!(stalled))
+    );
     let worst: Vec<Value> = rows.iter().take(5).map(shown).collect();
-    assert_eq!(record["worst_streams"].as_array().unwrap().iter().map(shown).collect::<Vec<_>>(), worst);
+    assert_eq!(
+        record["worst_streams"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(shown)
+            .collect::<Vec<_>>(),
+        worst
+    );
 
     // A park preview reports the same followers, for the lanes that it would freeze.
     for row in rows.iter().filter(|row| !row["followers"].is_null()) {
         let id = row["message_id"].as_str().unwrap();
-        let plan = Whizbang::new(&db).args(["park", id, "--dry-run", "--reason", "test", "-o", "json"]).run();
+        let plan = Whizbang::new(&db)
+            .args(["park", id, "--dry-run", "--reason", "test", "-o", "json"])
+            .run();
         let warnings = plan.json()["data"][0]["warnings"].clone();
-        let told = warnings.as_array().into_iter().flatten().find_map(|warning| {
-            let (_, rest) = warning.as_str()?.split_once(": ")?;
-            rest.split_once(" row")?.0.parse::<u64>().ok()
-        });
+        let told = warnings
+            .as_array()
+            .into_iter()
+            .flatten()
+            .find_map(|warning| {
+                let (_, rest) = warning.as_str()?.split_once(": ")?;
+                rest.split_once(" row")?.0.parse::<u64>().ok()
+            });
         // Finished rows and rows scheduled with their group cannot be parked.
         if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
-            assert_eq!(told.unwrap_or(0), row["followers"].as_u64().unwrap(), "{row}\n{warnings}");
+            assert_eq!(
+                told.unwrap_or(0),
+                row["followers"].as_u64().unwrap(),
+                "{row}\n{warnings}"
+            );
         }
     }
 }
 
 /// What the overview has of a listed stream.
 fn shown(row: &Value) -> Value {
-    json!(["stream_id", "table", "message_id", "cause", "stalled", "since", "followers"].map(|key| &row[key]))
+    json!(
+        [
+            "stream_id",
+            "table",
+            "message_id",
+            "cause",
+            "stalled",
+            "since",
+            "followers"
+        ]
+        .map(|key| &row[key])
+    )
 }

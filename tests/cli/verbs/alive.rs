@@ -16,8 +16,12 @@ on_every_era!(
     where_the_function_gives_no_answer_nothing_is_guessed,
 );
 
-const VERBS: [&[&str]; 4] =
-    [&["release"], &["promote", "--generation", "g"], &["park", "--accept-deletion"], &["retry"]];
+const VERBS: [&[&str]; 4] = [
+    &["release"],
+    &["promote", "--generation", "g"],
+    &["park", "--accept-deletion"],
+    &["retry"],
+];
 
 /// The service's function, with this answer.
 async fn alive(db: &TestDatabase, answer: &str) {
@@ -49,7 +53,11 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
         let before = db.checksum_wh_tables().await;
         refused(&db, &held);
         assert_eq!(db.checksum_wh_tables().await, before);
-        let overview = Whizbang::new(&db).args(["overview", "-o", "json"]).run().expect_status(0).json();
+        let overview = Whizbang::new(&db)
+            .args(["overview", "-o", "json"])
+            .run()
+            .expect_status(0)
+            .json();
         assert_eq!(overview["data"][0]["instances_live"], 1);
         alive(&db, "false").await;
         change(&db, 0, &["release", &held]);
@@ -62,7 +70,9 @@ async fn without_the_function_the_instance_s_own_window_counts(db: TestDatabase)
          ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
     )
     .await;
-    let patient = db.insert(pooled().column("liveness_window_seconds", 90)).await;
+    let patient = db
+        .insert(pooled().column("liveness_window_seconds", 90))
+        .await;
     let usual = db.insert(pooled()).await;
     let row = |holder: Uuid| Row::outbox().leased_by(holder, "5m");
     refused(&db, &text(db.insert(row(patient)).await));
@@ -74,25 +84,46 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);
     alive(&db, "1 / 0 = 0").await;
     let before = db.checksum_wh_tables().await;
-    for args in [&["overview"][..], &["release", &held, "--reason", "r", "--yes"]] {
-        let output = Whizbang::new(&db).args(args.iter().copied()).run().expect_status(1);
+    for args in [
+        &["overview"][..],
+        &["release", &held, "--reason", "r", "--yes"],
+    ] {
+        let output = Whizbang::new(&db)
+            .args(args.iter().copied())
+            .run()
+            .expect_status(1);
         let told = [output.stdout, output.stderr].concat();
         assert!(told.contains("wh_instance_is_live"), "{told}");
     }
     assert_eq!(db.checksum_wh_tables().await, before);
 
     alive(&db, "true").await;
-    db.execute(&format!("REVOKE EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live FROM PUBLIC")).await;
+    db.execute(&format!(
+        "REVOKE EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live FROM PUBLIC"
+    ))
+    .await;
     let (role, url) = db.create_role().await;
-    let grants = Whizbang::new(&db).args(["migrate", "grants", "--role", &role, "--read-only"]).run();
-    let execute =
-        format!("GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) TO \"{role}\"");
+    let grants = Whizbang::new(&db)
+        .args(["migrate", "grants", "--role", &role, "--read-only"])
+        .run();
+    let execute = format!(
+        "GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) TO \"{role}\""
+    );
     let (others, grants) = (grants.stdout.replace(&execute, "--"), grants.stdout);
     assert!(grants.contains(&execute), "{grants}");
-    let look = || Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", &url).args(["stream", "blocked"]).run();
+    let look = || {
+        Whizbang::new(&db)
+            .env("WHIZBANG_DATABASE_URL", &url)
+            .args(["stream", "blocked"])
+            .run()
+    };
     db.execute(&others).await;
     let output = look().expect_status(9);
-    assert!(output.stderr.contains("whizbang migrate grants"), "{}", output.stderr);
+    assert!(
+        output.stderr.contains("whizbang migrate grants"),
+        "{}",
+        output.stderr
+    );
     db.execute(&grants).await;
     look().expect_status(0);
 }

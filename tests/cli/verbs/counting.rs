@@ -34,9 +34,22 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         assert_eq!(parked["result"], "done", "{parked}");
         screens.add_text("warnings", &parked["warnings"]);
         // The timeout cancelled only the count, not the transaction.
-        assert_eq!(state(&db, table, head, "scheduled_for").await.as_deref(), Some("infinity"), "{table:?}");
+        assert_eq!(
+            state(&db, table, head, "scheduled_for").await.as_deref(),
+            Some("infinity"),
+            "{table:?}"
+        );
 
-        let last = db.insert(table.row().stream(stream).failed("boom").attempts(3).scheduled_in("5m")).await;
+        let last = db
+            .insert(
+                table
+                    .row()
+                    .stream(stream)
+                    .failed("boom")
+                    .attempts(3)
+                    .scheduled_in("5m"),
+            )
+            .await;
         let retried = change(&["retry", &text(last)]);
         screens.add_text("warnings", &retried["warnings"]);
         let promoted = change(&["promote", &text(head), "--generation", "g"]);
@@ -53,9 +66,13 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
          SELECT gen_random_uuid(), 'orders', 'X', 'E', '{{}}', '{{}}', '{stream}', now() FROM generate_series(1, 10000)"
     ))
     .await;
-    let output = program(&db, &["park", &text(head), "--dry-run"]).run().expect_status(0);
+    let output = program(&db, &["park", &text(head), "--dry-run"])
+        .run()
+        .expect_status(0);
     screens.add_text("warnings", &item(&output)["warnings"]);
     db.execute("DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox WHERE message_type = 'X' LIMIT 9000)").await;
-    let output = program(&db, &["park", &text(head), "--dry-run"]).run().expect_status(0);
+    let output = program(&db, &["park", &text(head), "--dry-run"])
+        .run()
+        .expect_status(0);
     screens.add_text("warnings", &item(&output)["warnings"]);
 }

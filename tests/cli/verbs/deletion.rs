@@ -19,7 +19,12 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     } else {
         "wh_inbox AS i JOIN wh_inbox AS s USING (message_id)"
     };
-    let steps: [&[&str]; 4] = [&["unpark"], &["retry"], &["retry", "--at", "+6h"], &["release"]];
+    let steps: [&[&str]; 4] = [
+        &["unpark"],
+        &["retry"],
+        &["retry", "--at", "+6h"],
+        &["release"],
+    ];
     for verb in steps {
         // Half of the seven days are left, or less.
         for (age, renewed) in [("-3d", false), ("-4d", true), ("-8d", true)] {
@@ -32,23 +37,45 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     _ => row.scheduled_in("5m"),
                 };
                 let id = db.insert(row).await;
-                let row = format!("SELECT to_jsonb(i) || to_jsonb(s) FROM {inbox} WHERE message_id = '{id}'");
+                let row = format!(
+                    "SELECT to_jsonb(i) || to_jsonb(s) FROM {inbox} WHERE message_id = '{id}'"
+                );
                 let before: serde_json::Value = db.scalar(&row).await;
                 let id = text(id);
-                let which: &[&str] = if by_filter { &["--type", &kind] } else { &[&id] };
+                let which: &[&str] = if by_filter {
+                    &["--type", &kind]
+                } else {
+                    &[&id]
+                };
                 let output = change(&db, 0, &[verb, which].concat());
                 let items = output.json()["data"].as_array().unwrap().clone();
-                let told = items.iter().any(|item| item["message"].to_string().contains("received_at"));
+                let told = items
+                    .iter()
+                    .any(|item| item["message"].to_string().contains("received_at"));
                 assert_eq!(told, renewed, "{verb:?} {age}: {}", output.stdout);
                 db.execute("SELECT perform_maintenance()").await;
                 let young = "least(i.received_at, s.received_at) > now() - interval '1 minute'";
-                let found: bool =
-                    db.scalar(&format!("SELECT {young} FROM {inbox} WHERE message_id = '{id}'")).await;
+                let found: bool = db
+                    .scalar(&format!(
+                        "SELECT {young} FROM {inbox} WHERE message_id = '{id}'"
+                    ))
+                    .await;
                 assert_eq!(found, renewed, "{verb:?} {age}");
 
-                let operation = output.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-                change(&db, 0, &["operation", "undo", &operation, "--accept-deletion"]);
-                assert_eq!(db.scalar::<serde_json::Value>(&row).await, before, "{verb:?} {age}");
+                let operation = output.json()["summary"]["operation_id"]
+                    .as_str()
+                    .unwrap()
+                    .to_owned();
+                change(
+                    &db,
+                    0,
+                    &["operation", "undo", &operation, "--accept-deletion"],
+                );
+                assert_eq!(
+                    db.scalar::<serde_json::Value>(&row).await,
+                    before,
+                    "{verb:?} {age}"
+                );
             }
         }
     }
@@ -56,11 +83,20 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
 
 async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
-    let row = || Row::inbox().at("-5d").scheduled_in("8d").message_type("Kept.Parked");
+    let row = || {
+        Row::inbox()
+            .at("-5d")
+            .scheduled_in("8d")
+            .message_type("Kept.Parked")
+    };
     let parked = db.insert(row()).await;
     change(&db, 0, &["park", &text(parked), "--accept-deletion"]);
-    let leased = db.insert(row().message_type("Kept.Leased").leased_by(gone, "1h")).await;
-    let retried = db.insert(Row::inbox().at("-5d").message_type("Kept.Retried")).await;
+    let leased = db
+        .insert(row().message_type("Kept.Leased").leased_by(gone, "1h"))
+        .await;
+    let retried = db
+        .insert(Row::inbox().at("-5d").message_type("Kept.Retried"))
+        .await;
     let steps: [(&[&str], Uuid, &str); 3] = [
         (&["unpark"], parked, "Kept.Parked"),
         (&["release"], leased, "Kept.Leased"),
@@ -71,10 +107,20 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
         for which in [&[text(id).as_str()][..], &["--type", kind]] {
             let output = change(&db, 6, &[verb, which].concat());
             assert_eq!(codes(&output), [json!("deletion")], "{verb:?}");
-            assert!(output.stdout.contains(&format!("whizbang promote {id}")), "{}", output.stdout);
+            assert!(
+                output.stdout.contains(&format!("whizbang promote {id}")),
+                "{}",
+                output.stdout
+            );
         }
         assert_eq!(before, db.checksum_wh_tables().await);
         let output = change(&db, 0, &[verb, &[&text(id), "--accept-deletion"]].concat());
-        assert!(!item(&output)["message"].as_str().unwrap().contains("received_at"), "{verb:?}");
+        assert!(
+            !item(&output)["message"]
+                .as_str()
+                .unwrap()
+                .contains("received_at"),
+            "{verb:?}"
+        );
     }
 }

@@ -44,7 +44,11 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
         let id = text(db.insert(table.row().parked().processed("-1m")).await);
         let before = db.checksum_wh_tables().await;
         for verb in VERBS {
-            let output = change(&db, 6, &line(verb, &id, &["--steal", "--break-at-most-once"]));
+            let output = change(
+                &db,
+                6,
+                &line(verb, &id, &["--steal", "--break-at-most-once"]),
+            );
             assert_eq!(codes(&output), [json!("processed")], "{verb:?} {table:?}");
         }
         assert_eq!(before, db.checksum_wh_tables().await);
@@ -57,7 +61,13 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
         for verb in VERBS {
-            let row = || if verb[0] == "unpark" { table.row().parked() } else { table.row() };
+            let row = || {
+                if verb[0] == "unpark" {
+                    table.row().parked()
+                } else {
+                    table.row()
+                }
+            };
             let id = text(db.insert(row().leased_by(live, "5m")).await);
             let before = db.checksum_wh_tables().await;
             let output = change(&db, 6, &line(verb, &id, &["--break-at-most-once"]));
@@ -65,12 +75,21 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             assert_eq!(before, db.checksum_wh_tables().await);
             let output = change(&db, 0, &line(verb, &id, &["--steal"]));
             assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
-            screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["warnings"]);
+            screens.add_text(
+                &format!("{} {table:?}", verb[0]),
+                &item(&output)["warnings"],
+            );
         }
     }
     // An infinite lease counts. The lease of a vanished instance does not.
     for verb in VERBS {
-        let row = || if verb[0] == "unpark" { Row::outbox().parked() } else { Row::outbox() };
+        let row = || {
+            if verb[0] == "unpark" {
+                Row::outbox().parked()
+            } else {
+                Row::outbox()
+            }
+        };
         let endless = text(db.insert(row().column("instance_id", text(live))).await);
         change(&db, 6, &line(verb, &endless, &[]));
         let id = text(db.insert(row().leased_by(gone, "5m")).await);
@@ -81,7 +100,12 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
 async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let gone = db.insert(Row::gone_instance()).await;
-    let row = || Row::outbox().occurrence_of(schedule, 1).parked().leased_by(gone, "5m");
+    let row = || {
+        Row::outbox()
+            .occurrence_of(schedule, 1)
+            .parked()
+            .leased_by(gone, "5m")
+    };
     let verbs: [&[&str]; 4] = [
         &["unpark", "--reset-attempts"],
         &["retry", "--reset-attempts"],
@@ -92,24 +116,44 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
         let id = text(db.insert(row()).await);
         let output = change(&db, 6, &line(verb, &id, &["--steal"]));
         assert_eq!(codes(&output), [json!("at-most-once")], "{verb:?}");
-        assert!(item(&output)["message"].as_str().unwrap().contains(&text(schedule)));
+        assert!(
+            item(&output)["message"]
+                .as_str()
+                .unwrap()
+                .contains(&text(schedule))
+        );
         change(&db, 0, &line(verb, &id, &["--break-at-most-once"]));
     }
     // The service may write the keys in either way.
     let words = json!({"ScheduleId": schedule, "DeliveryGuarantee": "AtMostOnce"});
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
-        let id = text(db.insert(table.row().metadata(words.clone()).parked()).await);
-        assert_eq!(codes(&change(&db, 6, &["retry", &id])), [json!("at-most-once")], "{table:?}");
+        let id = text(
+            db.insert(table.row().metadata(words.clone()).parked())
+                .await,
+        );
+        assert_eq!(
+            codes(&change(&db, 6, &["retry", &id])),
+            [json!("at-most-once")],
+            "{table:?}"
+        );
     }
     // Promoted and held, it cannot run again. It would after a timed park, or once its lease is released.
-    let leased = Row::outbox().occurrence_of(schedule, 1).leased_by(gone, "5m");
+    let leased = Row::outbox()
+        .occurrence_of(schedule, 1)
+        .leased_by(gone, "5m");
     for row in [row(), leased] {
         let id = text(db.insert(row).await);
-        assert_eq!(codes(&change(&db, 6, &["park", &id, "--until", "+2h"])), [json!("at-most-once")]);
+        assert_eq!(
+            codes(&change(&db, 6, &["park", &id, "--until", "+2h"])),
+            [json!("at-most-once")]
+        );
     }
     let id = text(db.insert(row()).await);
     change(&db, 0, &["promote", &id, "--generation", "g"]);
-    let often = text(db.insert(Row::outbox().occurrence_of(schedule, 0).parked()).await);
+    let often = text(
+        db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
+            .await,
+    );
     change(&db, 0, &["retry", &often]);
 }
 
@@ -122,17 +166,38 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
         let item = item(&output);
         assert_eq!(codes(&output), [json!("ambiguous")]);
         // An objection to one of the two rows is attributed to neither.
-        assert_eq!((&item["table"], &item["message_id"]), (&json!(null), &json!(null)), "{verb:?}");
+        assert_eq!(
+            (&item["table"], &item["message_id"]),
+            (&json!(null), &json!(null)),
+            "{verb:?}"
+        );
         screens.add_text("message", &item["message"]);
         let output = change(&db, 6, &line(verb, &text(id), &["--expect", "1"]));
         screens.add_text("message", &super::item(&output)["message"]);
     }
     let id = db.insert(Row::outbox()).await;
     db.insert(Row::inbox().id(id)).await;
-    change(&db, 0, &["promote", &text(id), "--generation", "g", "--table", "wh_inbox"]);
-    assert_eq!(state(&db, WorkTable::Outbox, id, "message_id").await, Some(text(id)));
+    change(
+        &db,
+        0,
+        &[
+            "promote",
+            &text(id),
+            "--generation",
+            "g",
+            "--table",
+            "wh_inbox",
+        ],
+    );
     assert_eq!(
-        db.scalar::<i64>(&format!("SELECT count(*) FROM wh_inbox WHERE message_id = '{id}'")).await,
+        state(&db, WorkTable::Outbox, id, "message_id").await,
+        Some(text(id))
+    );
+    assert_eq!(
+        db.scalar::<i64>(&format!(
+            "SELECT count(*) FROM wh_inbox WHERE message_id = '{id}'"
+        ))
+        .await,
         0
     );
 }
@@ -141,14 +206,26 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
     let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
-        let id = text(db.insert(table.row().attempts(12).failures(12).leased_by(live, "5m")).await);
+        let id = text(
+            db.insert(table.row().attempts(12).failures(12).leased_by(live, "5m"))
+                .await,
+        );
         let item = item(&change(&db, 6, &["unpark", &id]));
         assert_eq!(item["code"], "not-parked");
-        assert!(!item["message"].as_str().unwrap().contains("--steal"), "{table:?}: {item}");
+        assert!(
+            !item["message"].as_str().unwrap().contains("--steal"),
+            "{table:?}: {item}"
+        );
         screens.add_text("message", &item["message"]);
     }
-    let recovered = DeadLetter::outbox().status(3).column("recovered_at", "2026-11-01T00:00:00Z");
-    let item = item(&change(&db, 6, &["replay", &text(db.insert(recovered).await)]));
+    let recovered = DeadLetter::outbox()
+        .status(3)
+        .column("recovered_at", "2026-11-01T00:00:00Z");
+    let item = item(&change(
+        &db,
+        6,
+        &["replay", &text(db.insert(recovered).await)],
+    ));
     assert_eq!(item["code"], "recovered");
     assert!(!item["message"].as_str().unwrap().contains("--"), "{item}");
 }
@@ -168,10 +245,14 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
             let output = change(&db, 6, &[verb, &text(id)]);
             assert_eq!(codes(&output), [json!("not-found")]);
             let told = item(&output)["message"].as_str().unwrap().to_owned();
-            assert!(told.contains(&format!("{command} {letter}")), "{verb}: {told}");
+            assert!(
+                told.contains(&format!("{command} {letter}")),
+                "{verb}: {told}"
+            );
         }
     }
-    db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3").await;
+    db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3")
+        .await;
     let output = change(&db, 6, &["retry", &text(message)]);
     screens.add_text("message", &item(&output)["message"]);
 }
@@ -199,26 +280,44 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
     for table in WorkTable::ALL {
         for verb in VERBS {
             // No flag helps to park what is parked.
-            let row = if verb[0] == "park" { table.row() } else { table.row().parked() };
+            let row = if verb[0] == "park" {
+                table.row()
+            } else {
+                table.row().parked()
+            };
             let id = text(db.insert(row.leased_by(live, "5m")).await);
             let before = db.checksum_wh_tables().await;
             let words = line(verb, &id, &["--dry-run", "--reason", "test"]);
             let output = Whizbang::new(&db).args(words).run().expect_status(0);
             let stderr = &output.stderr;
-            assert!(stderr.contains("--yes") && stderr.contains("--steal"), "{stderr}");
+            assert!(
+                stderr.contains("--yes") && stderr.contains("--steal"),
+                "{stderr}"
+            );
             screens.add_text(&format!("{} {table:?}", verb[0]), stderr);
             change(&db, 0, &line(verb, &id, &["--dry-run", "--steal"]));
             assert_eq!(before, db.checksum_wh_tables().await, "{verb:?}");
         }
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
     let (id, unknown) = (db.insert(Row::outbox()).await, Uuid::now_v7());
-    let output = change(&db, 3, &["park", &text(unknown), "no-id", &text(id), &text(id)]);
-    assert_eq!(codes(&output), [json!("not-found"), json!(null), json!("malformed-id")]);
+    let output = change(
+        &db,
+        3,
+        &["park", &text(unknown), "no-id", &text(id), &text(id)],
+    );
+    assert_eq!(
+        codes(&output),
+        [json!("not-found"), json!(null), json!("malformed-id")]
+    );
     screens.add_text("stderr", &output.stderr);
     let summary = output.json()["summary"].clone();
     assert_eq!(
@@ -230,11 +329,20 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
 async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
     let id = text(db.insert(Row::outbox().processed("-1m")).await);
     for verb in VERBS {
-        let output = Whizbang::new(&db).args(line(verb, &id, &["--reason", "test"])).run();
+        let output = Whizbang::new(&db)
+            .args(line(verb, &id, &["--reason", "test"]))
+            .run();
         output.expect_status(5);
-        Whizbang::new(&db).args(line(verb, &id, &["--yes"])).run().expect_status(2);
+        Whizbang::new(&db)
+            .args(line(verb, &id, &["--yes"]))
+            .run()
+            .expect_status(2);
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -253,10 +361,21 @@ async fn a_reason_that_lost_its_quotes_is_refused() {
         &["stream", "park", &id],
     ] {
         let words = [verb, &["--reason", "customer", "called"]].concat();
-        let refused = Whizbang::new(&db).args(words.iter().copied()).run().expect_status(2);
-        assert!(refused.stderr.contains("--reason 'customer called'"), "{verb:?}: {}", refused.stderr);
+        let refused = Whizbang::new(&db)
+            .args(words.iter().copied())
+            .run()
+            .expect_status(2);
+        assert!(
+            refused.stderr.contains("--reason 'customer called'"),
+            "{verb:?}: {}",
+            refused.stderr
+        );
     }
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
 }
 
 #[tokio::test]
@@ -266,7 +385,11 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         let db = TestDatabase::new(era).await;
         let mut worker = Worker::start(&db).await;
         let gone = db.insert(Row::gone_instance()).await;
-        let row = |when| Row::outbox().column("coalesce_group", "orders").scheduled_in(when);
+        let row = |when| {
+            Row::outbox()
+                .column("coalesce_group", "orders")
+                .scheduled_in(when)
+        };
         let waits = text(db.insert(row("10m").leased_by(gone, "5m")).await);
         let parked = text(db.insert(row("infinity")).await);
         let due = text(db.insert(row("-1m")).await);
@@ -284,7 +407,10 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
                 screens.add_text("message", &item(&output)["message"]);
             }
         }
-        assert_eq!(codes(&change(&db, 6, &["unpark", &parked])), [json!("coalescing")]);
+        assert_eq!(
+            codes(&change(&db, 6, &["unpark", &parked])),
+            [json!("coalescing")]
+        );
         assert_eq!(before, db.checksum_wh_tables().await);
         // The stated reason is true: the row is not claimed, due or not.
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());

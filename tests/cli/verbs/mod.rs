@@ -23,7 +23,9 @@ use crate::support::row::{Row, time};
 
 /// A change with a reason, approved, as JSON.
 fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    Whizbang::new(db).args(args.iter().copied()).args(["--reason", "test", "--yes", "-o", "json"])
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(["--reason", "test", "--yes", "-o", "json"])
 }
 
 #[track_caller]
@@ -37,7 +39,12 @@ fn item(output: &Output) -> Value {
 
 /// The items' codes, in the order of the ids.
 fn codes(output: &Output) -> Vec<Value> {
-    output.json()["data"].as_array().unwrap().iter().map(|item| item["code"].clone()).collect()
+    output.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["code"].clone())
+        .collect()
 }
 
 fn text(id: Uuid) -> String {
@@ -60,5 +67,8 @@ fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
 /// A column of a work row, as text; none for NULL.
 async fn state(db: &TestDatabase, table: WorkTable, id: Uuid, column: &str) -> Option<String> {
     let (name, key) = (state_table(db, table), table.key());
-    db.scalar(&format!("SELECT {column}::text FROM {name} WHERE {key} = '{id}'")).await
+    db.scalar(&format!(
+        "SELECT {column}::text FROM {name} WHERE {key} = '{id}'"
+    ))
+    .await
 }

@@ -27,12 +27,22 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
-        let id = db.insert(table.row().failed("boom").attempts(3).scheduled_in("5m")).await;
+        let id = db
+            .insert(table.row().failed("boom").attempts(3).scheduled_in("5m"))
+            .await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         let output = change(&db, 0, &["retry", &text(id)]);
         screens.add_text("message", &item(&output)["message"]);
-        assert!(output.stderr.contains("whizbang undo "), "{}", output.stderr);
-        assert_eq!(state(&db, table, id, "attempts").await.as_deref(), Some("3"), "{table:?}");
+        assert!(
+            output.stderr.contains("whizbang undo "),
+            "{}",
+            output.stderr
+        );
+        assert_eq!(
+            state(&db, table, id, "attempts").await.as_deref(),
+            Some("3"),
+            "{table:?}"
+        );
         assert_eq!(worker.claim(table).await, [id], "{table:?}");
     }
 }
@@ -43,30 +53,46 @@ async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
     for row in [Row::outbox, Row::perspective_event] {
         let stream = Uuid::now_v7();
         db.insert(row().stream(stream).at("-2m").parked()).await;
-        let id = db.insert(row().stream(stream).at("-1m").scheduled_in("5m")).await;
+        let id = db
+            .insert(row().stream(stream).at("-1m").scheduled_in("5m"))
+            .await;
         let output = change(&db, 0, &["retry", &text(id)]);
         screens.add_text("warnings", &item(&output)["warnings"]);
     }
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
-    assert_eq!(worker.claim(WorkTable::Perspective).await, Vec::<Uuid>::new());
+    assert_eq!(
+        worker.claim(WorkTable::Perspective).await,
+        Vec::<Uuid>::new()
+    );
 }
 
 async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
-    let head = db.insert(Row::outbox().stream(stream).at("-2m").parked()).await;
+    let head = db
+        .insert(Row::outbox().stream(stream).at("-2m").parked())
+        .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
     let output = change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
     screens.add_text("warnings", &item(&output)["warnings"]);
-    assert!(state(&db, WorkTable::Outbox, head, "scheduled_for").await.is_some());
+    assert!(
+        state(&db, WorkTable::Outbox, head, "scheduled_for")
+            .await
+            .is_some()
+    );
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
 /// A row whose next claim dead-letters it: the outbox at one attempt less than the others.
 fn spent(table: WorkTable) -> Row {
     let attempts = if table == WorkTable::Outbox { 9 } else { 10 };
-    table.row().failed("boom").attempts(attempts).failures(11).scheduled_in("5m")
+    table
+        .row()
+        .failed("boom")
+        .attempts(attempts)
+        .failures(11)
+        .scheduled_in("5m")
 }
 
 async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
@@ -76,11 +102,21 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
         let output = change(&db, 6, &["retry", &text(id)]);
         assert_eq!(codes(&output), [json!("at-cap")], "{table:?}");
         let message = item(&output)["message"].as_str().unwrap().to_owned();
-        assert!(message.contains("--keep-attempts") && message.contains("--reset-attempts"), "{message}");
+        assert!(
+            message.contains("--keep-attempts") && message.contains("--reset-attempts"),
+            "{message}"
+        );
         change(&db, 0, &["retry", &text(id), "--keep-attempts"]);
-        assert_eq!(worker.round(table, |_| Step::Done).await, Vec::<Uuid>::new(), "{table:?}");
-        let died: i64 =
-            db.scalar(&format!("SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'")).await;
+        assert_eq!(
+            worker.round(table, |_| Step::Done).await,
+            Vec::<Uuid>::new(),
+            "{table:?}"
+        );
+        let died: i64 = db
+            .scalar(&format!(
+                "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'"
+            ))
+            .await;
         assert_eq!(died, 1, "{table:?}");
     }
 }
@@ -92,7 +128,16 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
         change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
         assert_eq!(worker.round(table, |_| Step::Done).await, [id], "{table:?}");
     }
-    change(&db, 2, &["retry", &text(Uuid::now_v7()), "--reset-attempts", "--keep-attempts"]);
+    change(
+        &db,
+        2,
+        &[
+            "retry",
+            &text(Uuid::now_v7()),
+            "--reset-attempts",
+            "--keep-attempts",
+        ],
+    );
 }
 
 async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
@@ -104,7 +149,10 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
         assert_eq!(vanishing.round(table, |_| Step::Kept).await.len(), 1);
     }
     let gone = vanishing.vanish().await;
-    db.execute(&format!("DELETE FROM wh_active_streams WHERE assigned_instance_id = '{gone}'")).await;
+    db.execute(&format!(
+        "DELETE FROM wh_active_streams WHERE assigned_instance_id = '{gone}'"
+    ))
+    .await;
     let mut worker = Worker::start(&db).await;
     for (table, id) in WorkTable::ALL.into_iter().zip(ids) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
@@ -112,7 +160,12 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
         let message = item(&output)["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&text(gone)), "{message}");
         screens.add_text(table.name(), message);
-        assert_eq!(state(&db, table, id, "num_nulls(instance_id, lease_expiry)").await.as_deref(), Some("2"));
+        assert_eq!(
+            state(&db, table, id, "num_nulls(instance_id, lease_expiry)")
+                .await
+                .as_deref(),
+            Some("2")
+        );
         // The rank of the vanished one is free only when its registration is.
         assert_eq!(worker.claim(table).await, [id], "{table:?}");
     }
@@ -125,10 +178,21 @@ async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
         let held = db.insert(table.row().leased_by(live, "5m")).await;
         let expired = db.insert(table.row().leased_by(live, "-1m")).await;
         let free = db.insert(table.row()).await;
-        let output = change(&db, 3, &["release", &text(held), &text(expired), &text(free)]);
-        assert_eq!(codes(&output), [json!("leased"), json!(null), json!("no-lease")], "{table:?}");
+        let output = change(
+            &db,
+            3,
+            &["release", &text(held), &text(expired), &text(free)],
+        );
+        assert_eq!(
+            codes(&output),
+            [json!("leased"), json!(null), json!("no-lease")],
+            "{table:?}"
+        );
         screens.add_text("message", &output.json()["data"][1]["message"]);
-        assert_eq!(state(&db, table, held, "instance_id").await, Some(live.to_string()));
+        assert_eq!(
+            state(&db, table, held, "instance_id").await,
+            Some(live.to_string())
+        );
     }
 }
 
@@ -138,12 +202,21 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::inbox().at("-1h").without_state()).await;
-    for args in [&["park", "--accept-deletion"][..], &["unpark"], &["release"]] {
+    for args in [
+        &["park", "--accept-deletion"][..],
+        &["unpark"],
+        &["release"],
+    ] {
         let output = change(&db, 6, &[args, &[&text(id)]].concat());
         assert!(
-            codes(&output).contains(&json!("state-missing")) || codes(&output).contains(&json!("not-parked"))
+            codes(&output).contains(&json!("state-missing"))
+                || codes(&output).contains(&json!("not-parked"))
         );
-        assert!(output.stdout.contains(&format!("whizbang retry {id}")), "{}", output.stdout);
+        assert!(
+            output.stdout.contains(&format!("whizbang retry {id}")),
+            "{}",
+            output.stdout
+        );
     }
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
     let output = change(&db, 0, &["retry", &text(id)]);
@@ -161,7 +234,9 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
 
 async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let inbox = db.insert(Row::inbox().column("stream_id", json!(null))).await;
+    let inbox = db
+        .insert(Row::inbox().column("stream_id", json!(null)))
+        .await;
     let output = change(&db, 0, &["retry", &text(inbox)]);
     screens.add_text("without a stream", &item(&output)["warnings"]);
     let nullable: bool = db
@@ -171,7 +246,9 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
         )
         .await;
     if nullable {
-        let id = db.insert(Row::perspective_event().column("partition_number", json!(null))).await;
+        let id = db
+            .insert(Row::perspective_event().column("partition_number", json!(null)))
+            .await;
         let output = change(&db, 0, &["retry", &text(id)]);
         screens.add_text("without a partition", &item(&output)["warnings"]);
     }

@@ -14,7 +14,10 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(the_owner_of_the_stream_is_notified, promoting_a_row_that_blocks_nothing_notifies_no_worker);
+on_every_era!(
+    the_owner_of_the_stream_is_notified,
+    promoting_a_row_that_blocks_nothing_notifies_no_worker
+);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
 
 /// Listens for notifications to some instances.
@@ -26,14 +29,19 @@ impl Bells {
     async fn of(db: &TestDatabase, instances: &[Uuid]) -> Self {
         let mut listener = PgListener::connect(&db.url()).await.unwrap();
         let channels: Vec<String> = instances.iter().map(|id| channel(*id)).collect();
-        listener.listen_all(channels.iter().map(String::as_str)).await.unwrap();
+        listener
+            .listen_all(channels.iter().map(String::as_str))
+            .await
+            .unwrap();
         Self { listener }
     }
 
     /// Channels and payloads received since the last call.
     async fn heard(&mut self) -> Vec<(String, String)> {
         let mut rung = Vec::new();
-        while let Ok(ring) = tokio::time::timeout(Duration::from_millis(300), self.listener.recv()).await {
+        while let Ok(ring) =
+            tokio::time::timeout(Duration::from_millis(300), self.listener.recv()).await
+        {
             let ring = ring.unwrap();
             rung.push((ring.channel().to_owned(), ring.payload().to_owned()));
         }
@@ -58,10 +66,18 @@ fn word(table: WorkTable) -> String {
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (owner, other) = (db.insert(live_instance()).await, db.insert(live_instance()).await);
+    let (owner, other) = (
+        db.insert(live_instance()).await,
+        db.insert(live_instance()).await,
+    );
     let gone = db.insert(Row::gone_instance()).await;
     let mut bells = Bells::of(&db, &[owner, other]).await;
-    let verbs: [&[&str]; 4] = [&["retry"], &["unpark"], &["release"], &["promote", "--generation", "g"]];
+    let verbs: [&[&str]; 4] = [
+        &["retry"],
+        &["unpark"],
+        &["release"],
+        &["promote", "--generation", "g"],
+    ];
     for table in WorkTable::ALL {
         for verb in verbs {
             // Nothing ever waits for an inbox row.
@@ -71,10 +87,18 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             let stream = Uuid::now_v7();
             db.insert(Row::active_stream(stream, Some(owner))).await;
             let row = table.row().stream(stream);
-            let row = if verb[0] == "release" { row.leased_by(gone, "5m") } else { row.parked() };
+            let row = if verb[0] == "release" {
+                row.leased_by(gone, "5m")
+            } else {
+                row.parked()
+            };
             let id = text(db.insert(row).await);
             change(&db, 0, &[verb, &["--dry-run", &id]].concat());
-            assert_eq!(bells.heard().await, [], "a dry run rings nobody: {verb:?} {table:?}");
+            assert_eq!(
+                bells.heard().await,
+                [],
+                "a dry run rings nobody: {verb:?} {table:?}"
+            );
             let output = change(&db, 0, &[verb, &[&id]].concat());
             screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["message"]);
             // A new dead letter wakes whoever recovers them, by the service's own trigger.
@@ -84,14 +108,21 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         }
     }
     // Without a stream or an owner, all instances are notified.
-    let id = db.insert(Row::outbox().column("stream_id", json!(null)).scheduled_in("5m")).await;
+    let id = db
+        .insert(
+            Row::outbox()
+                .column("stream_id", json!(null))
+                .scheduled_in("5m"),
+        )
+        .await;
     let output = change(&db, 0, &["retry", &text(id)]);
     screens.add_text("no owner", &item(&output)["message"]);
     let mut both = [channel(owner), channel(other)].map(|channel| (channel, "outbox".to_owned()));
     both.sort();
     assert_eq!(bells.heard().await, both);
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
-    db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'").await;
+    db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'")
+        .await;
     let output = change(&db, 0, &["retry", &text(id)]);
     screens.add_text("no live instance", &item(&output)["message"]);
 }
@@ -124,16 +155,31 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     ))
     .await;
     let (role, url) = db.create_role().await;
-    let grants = Whizbang::new(&db).args(["migrate", "grants", "--role", &role]).run().expect_status(0);
+    let grants = Whizbang::new(&db)
+        .args(["migrate", "grants", "--role", &role])
+        .run()
+        .expect_status(0);
     db.execute(&grants.stdout).await;
     let retry = |words: &[&str]| {
         let id = text(id);
         let words = [&["retry", "--allow-unknown-schema", &id], words].concat();
-        program(&db, &words).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(0)
+        program(&db, &words)
+            .env("WHIZBANG_DATABASE_URL", &url)
+            .run()
+            .expect_status(0)
     };
     retry(&["--dry-run"]);
     assert_eq!(bells.heard().await, []);
     retry(&[]);
-    assert!(bells.heard().await.contains(&(channel(owner), "schedule".to_owned())));
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_doorbell_queue").await, 0);
+    assert!(
+        bells
+            .heard()
+            .await
+            .contains(&(channel(owner), "schedule".to_owned()))
+    );
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_doorbell_queue")
+            .await,
+        0
+    );
 }

@@ -33,11 +33,19 @@ async fn stream(db: &TestDatabase, head: impl Fn() -> Row, follower: fn() -> Row
 
 fn messages(output: &Output) -> Vec<String> {
     let items = output.json()["data"].as_array().unwrap().clone();
-    items.iter().map(|item| item["message"].as_str().unwrap().to_owned()).collect()
+    items
+        .iter()
+        .map(|item| item["message"].as_str().unwrap().to_owned())
+        .collect()
 }
 
 fn warnings(output: &Output) -> Vec<String> {
-    output.json()["data"].as_array().unwrap().iter().map(|item| item["warnings"].to_string()).collect()
+    output.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["warnings"].to_string())
+        .collect()
 }
 
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
@@ -83,7 +91,11 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
                 "release" => table.row().leased_by(gone, "5m"),
                 _ => table.row().parked(),
             };
-            let row = if table == WorkTable::Outbox { Row::outbox } else { Row::perspective_event };
+            let row = if table == WorkTable::Outbox {
+                Row::outbox
+            } else {
+                Row::perspective_event
+            };
             let ids = stream(&db, head, row).await;
             let output = change(&db, 0, &[verb, &ids[0], &ids[1]]);
             assert_eq!(warnings(&output), ["[]", "[]"], "{verb} {table:?}");

@@ -44,9 +44,23 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         let id = db.insert(table.row()).await;
         let mut holder = db.connect().await;
         let mut held = holder.begin().await.unwrap();
-        let lock = format!("SELECT FROM {} WHERE {} = '{id}' FOR UPDATE", table.name(), table.key());
-        held.execute(sqlx::AssertSqlSafe(lock.as_str())).await.unwrap();
-        let args = ["promote", &text(id), "--generation", "g", "--lock-timeout", "60s"].map(str::to_owned);
+        let lock = format!(
+            "SELECT FROM {} WHERE {} = '{id}' FOR UPDATE",
+            table.name(),
+            table.key()
+        );
+        held.execute(sqlx::AssertSqlSafe(lock.as_str()))
+            .await
+            .unwrap();
+        let args = [
+            "promote",
+            &text(id),
+            "--generation",
+            "g",
+            "--lock-timeout",
+            "60s",
+        ]
+        .map(str::to_owned);
         let program = program(&db, &args.each_ref().map(String::as_str));
         let running = [program.spawn(), program.spawn()];
         until_waiting(&db, 2).await;
@@ -56,8 +70,11 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         outputs.sort_by_key(|output| output.status);
         assert_eq!((outputs[0].status, outputs[1].status), (0, 6), "{table:?}");
         assert_eq!(codes(&outputs[1]), [json!("gone")], "{table:?}");
-        let letters: i64 =
-            db.scalar(&format!("SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'")).await;
+        let letters: i64 = db
+            .scalar(&format!(
+                "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'"
+            ))
+            .await;
         assert_eq!(letters, 1, "{table:?}");
     }
 }
@@ -71,32 +88,62 @@ async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDataba
         .execute("BEGIN; UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now()")
         .await
         .unwrap();
-    let running = program(&db, &["dlq", "give-up", &text(message), "--lock-timeout", "60s"]).spawn();
+    let running = program(
+        &db,
+        &["dlq", "give-up", &text(message), "--lock-timeout", "60s"],
+    )
+    .spawn();
     until_waiting(&db, 1).await;
     letter().at("-1s").insert(&mut service).await;
     service.execute("COMMIT").await.unwrap();
 
     assert_eq!(codes(&running.wait().expect_status(6)), [json!("gone")]);
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4").await, 0);
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4")
+            .await,
+        0
+    );
 }
 
 async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
-    let (held, free) = (db.insert(Row::outbox()).await, db.insert(Row::outbox()).await);
+    let (held, free) = (
+        db.insert(Row::outbox()).await,
+        db.insert(Row::outbox()).await,
+    );
     let mut worker = db.connect().await;
     let mut transaction = worker.begin().await.unwrap();
     transaction
-        .execute(sqlx::AssertSqlSafe(format!("SELECT FROM wh_outbox WHERE message_id = '{held}' FOR UPDATE")))
+        .execute(sqlx::AssertSqlSafe(format!(
+            "SELECT FROM wh_outbox WHERE message_id = '{held}' FOR UPDATE"
+        )))
         .await
         .unwrap();
     let output = change(&db, 6, &["park", &text(held), "--lock-timeout", "100ms"]);
-    assert!(output.stderr.contains("--lock-timeout"), "{}", output.stderr);
-    let output = change(&db, 3, &["park", &text(held), &text(free), "--lock-timeout", "100ms"]);
+    assert!(
+        output.stderr.contains("--lock-timeout"),
+        "{}",
+        output.stderr
+    );
+    let output = change(
+        &db,
+        3,
+        &["park", &text(held), &text(free), "--lock-timeout", "100ms"],
+    );
     assert_eq!(codes(&output), [json!("locked"), json!(null)]);
     transaction.rollback().await.unwrap();
-    assert_eq!(state(&db, WorkTable::Outbox, held, "scheduled_for").await, None);
-    assert_eq!(state(&db, WorkTable::Outbox, free, "scheduled_for").await.as_deref(), Some("infinity"));
-    let failed: i64 =
-        db.scalar("SELECT count(*) FROM whizbang_operator.operations WHERE state = 'failed'").await;
+    assert_eq!(
+        state(&db, WorkTable::Outbox, held, "scheduled_for").await,
+        None
+    );
+    assert_eq!(
+        state(&db, WorkTable::Outbox, free, "scheduled_for")
+            .await
+            .as_deref(),
+        Some("infinity")
+    );
+    let failed: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.operations WHERE state = 'failed'")
+        .await;
     assert_eq!(failed, 1);
 }
 
@@ -109,7 +156,9 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
          FOR EACH ROW EXECUTE FUNCTION public.wait_there()",
     )
     .await;
-    let id: Uuid = db.insert(Row::outbox().failed("boom").scheduled_in("5m")).await;
+    let id: Uuid = db
+        .insert(Row::outbox().failed("boom").scheduled_in("5m"))
+        .await;
     let before = db.checksum_wh_tables().await;
     for args in [&["promote", "--generation", "g"][..], &["park"], &["retry"]] {
         let mut gate = db.connect().await;
@@ -118,7 +167,9 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
         until_waiting(&db, 1).await;
         running.signal(Signal::SIGKILL);
         assert_eq!(running.wait().status, -9);
-        gate.execute("SELECT pg_advisory_unlock(4711)").await.unwrap();
+        gate.execute("SELECT pg_advisory_unlock(4711)")
+            .await
+            .unwrap();
         for _ in 0..3_000 {
             let left: i64 = db
                 .scalar(
@@ -147,8 +198,15 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
     let held = db.insert(Row::outbox()).await;
     let mut worker = db.connect().await;
     let mut transaction = worker.begin().await.unwrap();
-    transaction.execute("SELECT FROM wh_outbox FOR UPDATE").await.unwrap();
-    let output = change(&db, 0, &["park", &text(held), "--dry-run", "--lock-timeout", "100ms"]);
+    transaction
+        .execute("SELECT FROM wh_outbox FOR UPDATE")
+        .await
+        .unwrap();
+    let output = change(
+        &db,
+        0,
+        &["park", &text(held), "--dry-run", "--lock-timeout", "100ms"],
+    );
     assert_eq!(output.json()["summary"]["pending"], 1);
     screens.add_text("stderr", &output.stderr);
     transaction.rollback().await.unwrap();
@@ -167,8 +225,14 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
     let output = change(&db, 1, &["park", &text(id)]);
     assert!(output.stderr.contains("not today"), "{}", output.stderr);
     // A lost connection would have exit code 8, and the outcome would be unknown.
-    assert!(!output.stderr.contains("whizbang audit show"), "{}", output.stderr);
+    assert!(
+        !output.stderr.contains("whizbang audit show"),
+        "{}",
+        output.stderr
+    );
     assert_eq!(before, db.checksum_wh_tables().await);
-    let states: Vec<String> = db.scalar("SELECT array_agg(state) FROM whizbang_operator.operations").await;
+    let states: Vec<String> = db
+        .scalar("SELECT array_agg(state) FROM whizbang_operator.operations")
+        .await;
     assert_eq!(states, ["failed"]);
 }

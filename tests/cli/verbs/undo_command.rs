@@ -26,50 +26,106 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         let before = state(&db, WorkTable::Outbox, id, "scheduled_for").await;
         let output = change(&db, 0, &[verb, &[&text(id), "--table", "outbox"]].concat());
         change(&db, 0, &output.undo_command());
-        assert_eq!(state(&db, WorkTable::Outbox, id, "scheduled_for").await, before, "{verb:?}");
+        assert_eq!(
+            state(&db, WorkTable::Outbox, id, "scheduled_for").await,
+            before,
+            "{verb:?}"
+        );
     }
     let id = db.insert(Row::inbox()).await;
     let letter = db.insert(DeadLetter::outbox().source(id)).await;
-    let given = ["replay", &text(letter), "--allow-lossy", "--allow-out-of-order"].map(str::to_owned);
+    let given = [
+        "replay",
+        &text(letter),
+        "--allow-lossy",
+        "--allow-out-of-order",
+    ]
+    .map(str::to_owned);
     let output = change(&db, 0, &given.each_ref().map(String::as_str));
     change(&db, 0, &output.undo_command());
     assert_eq!(
-        db.scalar::<i64>(&format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{id}'")).await,
+        db.scalar::<i64>(&format!(
+            "SELECT count(*) FROM wh_outbox WHERE message_id = '{id}'"
+        ))
+        .await,
         0
     );
-    assert_eq!(state(&db, WorkTable::Inbox, id, "message_id").await, Some(text(id)));
+    assert_eq!(
+        state(&db, WorkTable::Inbox, id, "message_id").await,
+        Some(text(id))
+    );
 }
 
 async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: TestDatabase) {
     let cases: [(&[&str], Row, Value, bool); 4] = [
         (&["park"], Row::outbox(), Value::Null, false),
-        (&["unpark"], Row::outbox().parked(), json!("infinity"), false),
+        (
+            &["unpark"],
+            Row::outbox().parked(),
+            json!("infinity"),
+            false,
+        ),
         (&["retry"], Row::outbox().parked(), json!("infinity"), false),
-        (&["retry", "--reset-attempts"], Row::inbox().attempts(10).parked(), json!("infinity"), true),
+        (
+            &["retry", "--reset-attempts"],
+            Row::inbox().attempts(10).parked(),
+            json!("infinity"),
+            true,
+        ),
     ];
     for (verb, row, scheduled_for, at_cap) in cases {
         let id = text(db.insert(row).await);
         let output = change(&db, 0, &[verb, &[&id]].concat());
         let after = &item(&output)["after"];
-        assert_eq!(after.get("scheduled_for_before"), Some(&scheduled_for), "{verb:?}");
+        assert_eq!(
+            after.get("scheduled_for_before"),
+            Some(&scheduled_for),
+            "{verb:?}"
+        );
         assert_eq!(after["at_cap_before"], at_cap, "{verb:?}");
-        assert_eq!(item(&change(&db, 0, &output.undo_command()))["result"], "done", "{verb:?}");
+        assert_eq!(
+            item(&change(&db, 0, &output.undo_command()))["result"],
+            "done",
+            "{verb:?}"
+        );
     }
 }
 
 async fn the_undo_command_names_the_service(db: TestDatabase) {
-    let ids = [db.insert(Row::outbox().parked()).await, db.insert(Row::outbox().parked()).await].map(text);
-    let output = change(&db, 0, &["retry", &ids[0], &ids[1], "--schema", "orders_svc"]);
+    let ids = [
+        db.insert(Row::outbox().parked()).await,
+        db.insert(Row::outbox().parked()).await,
+    ]
+    .map(text);
+    let output = change(
+        &db,
+        0,
+        &["retry", &ids[0], &ids[1], "--schema", "orders_svc"],
+    );
     let back = output.undo_command();
-    assert_eq!((back[0], &back[2..]), ("undo", &["--schema", "orders_svc"][..]));
+    assert_eq!(
+        (back[0], &back[2..]),
+        ("undo", &["--schema", "orders_svc"][..])
+    );
 }
 
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     change(&db, 0, &["park", &id]);
-    for (url, told) in [(db.operator_url(), db.operator_url()), (db.operator_tcp_url(), "..".to_owned())] {
+    for (url, told) in [
+        (db.operator_url(), db.operator_url()),
+        (db.operator_tcp_url(), "..".to_owned()),
+    ] {
         let told = format!(" --database-url '{told}'");
-        let blocked = ["stream", "blocked", &id, "-o", "json", "--database-url", &url];
+        let blocked = [
+            "stream",
+            "blocked",
+            &id,
+            "-o",
+            "json",
+            "--database-url",
+            &url,
+        ];
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);
         assert!(output.stdout.contains(&told), "{}", output.stdout);
         let output = change(&db, 0, &["retry", &id, "--database-url", &url]);

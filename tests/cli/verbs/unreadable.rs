@@ -31,23 +31,49 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     for table in WorkTable::ALL {
         let stream = Uuid::now_v7();
         let odd = db.insert(table.row().stream(stream).at("-9m")).await;
-        let column = if table == WorkTable::Inbox { "received_at" } else { "status" };
+        let column = if table == WorkTable::Inbox {
+            "received_at"
+        } else {
+            "status"
+        };
         spoil(&db, table.name(), column, table.key(), odd).await;
-        let verbs: [&[&str]; 4] =
-            [&["park", "--accept-deletion"], &["unpark"], &["retry"], &["promote", "--generation", "g"]];
+        let verbs: [&[&str]; 4] = [
+            &["park", "--accept-deletion"],
+            &["unpark"],
+            &["retry"],
+            &["promote", "--generation", "g"],
+        ];
         for verb in verbs {
             // Beside it in its own stream as well.
             let good = table.row().stream(stream).at("-8m");
-            let good = db.insert(if verb == ["unpark"] { good.parked() } else { good }).await;
+            let good = db
+                .insert(if verb == ["unpark"] {
+                    good.parked()
+                } else {
+                    good
+                })
+                .await;
             let named = [text(odd), text(good)];
             let words = [verb, &[&named[0], &named[1]]].concat();
             let dry = change(&db, 0, &[&words[..], &["--dry-run"]].concat());
-            assert_eq!(codes(&dry), [json!("unreadable"), json!(null)], "{table:?} {verb:?}");
+            assert_eq!(
+                codes(&dry),
+                [json!("unreadable"), json!(null)],
+                "{table:?} {verb:?}"
+            );
             let done = change(&db, 3, &words);
-            assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{table:?} {verb:?}");
+            assert_eq!(
+                codes(&done),
+                [json!("unreadable"), json!(null)],
+                "{table:?} {verb:?}"
+            );
         }
         let left: i64 = db
-            .scalar(&format!("SELECT count(*) FROM {} WHERE {} = '{odd}'", table.name(), table.key()))
+            .scalar(&format!(
+                "SELECT count(*) FROM {} WHERE {} = '{odd}'",
+                table.name(),
+                table.key()
+            ))
             .await;
         assert_eq!(left, 1);
     }
@@ -66,21 +92,42 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     // It is the last message of its stream, so it holds back none of the others.
     let source = Uuid::from_u128(0x0fff_ffff_ffff_7000_8000_0000_0000_0000);
     let stream = Uuid::now_v7();
-    let odd = db.insert(DeadLetter::outbox().source(source).stream(stream)).await;
-    spoil(&db, "wh_dead_letters", "failure_reason", "dead_letter_id", odd).await;
+    let odd = db
+        .insert(DeadLetter::outbox().source(source).stream(stream))
+        .await;
+    spoil(
+        &db,
+        "wh_dead_letters",
+        "failure_reason",
+        "dead_letter_id",
+        odd,
+    )
+    .await;
     for verb in verbs {
         let status = if verb == ["dlq", "unhold"] { 2 } else { 0 };
-        let good = db.insert(DeadLetter::outbox().stream(stream).status(status)).await;
+        let good = db
+            .insert(DeadLetter::outbox().stream(stream).status(status))
+            .await;
         for named in [odd, source] {
             let named = [text(named), text(good)];
             let words = [verb, &[&named[0], &named[1], "--dry-run"]].concat();
-            assert_eq!(codes(&change(&db, 0, &words)), [json!("unreadable"), json!(null)], "{verb:?}");
+            assert_eq!(
+                codes(&change(&db, 0, &words)),
+                [json!("unreadable"), json!(null)],
+                "{verb:?}"
+            );
         }
         let done = change(&db, 3, &[verb, &[&text(odd), &text(good)]].concat());
         assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{verb:?}");
         let item = item(&done);
-        assert_eq!((&item["dead_letter_id"], &item["message_id"]), (&json!(odd), &json!(source)));
-        db.execute(&format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{good}'")).await;
+        assert_eq!(
+            (&item["dead_letter_id"], &item["message_id"]),
+            (&json!(odd), &json!(source))
+        );
+        db.execute(&format!(
+            "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{good}'"
+        ))
+        .await;
     }
     let note = change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
     assert_eq!(codes(&note), [json!("unreadable")]);
@@ -88,7 +135,10 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         .scalar("SELECT count(*) FROM wh_dead_letters WHERE failure_reason IS NULL AND recovery_status = 0")
         .await;
     assert_eq!(unchanged, 1);
-    let park = Whizbang::new(&db).args(["park", &text(odd), "--reason", "r", "--yes"]).run().expect_status(6);
+    let park = Whizbang::new(&db)
+        .args(["park", &text(odd), "--reason", "r", "--yes"])
+        .run()
+        .expect_status(6);
     screens.add(&park);
 }
 
@@ -97,23 +147,54 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     for _ in 0..5 {
         letters.push(db.insert(DeadLetter::inbox()).await);
     }
-    spoil(&db, "wh_dead_letters", "attempts_when_dlq", "dead_letter_id", letters[2]).await;
+    spoil(
+        &db,
+        "wh_dead_letters",
+        "attempts_when_dlq",
+        "dead_letter_id",
+        letters[2],
+    )
+    .await;
     let words = ["dlq", "hold", "--table", "inbox", "--all", "--chunk", "2"];
     let summary = change(&db, 3, &words).json()["summary"].clone();
-    assert_eq!((&summary["done"], &summary["skipped"]), (&json!(4), &json!(1)), "{summary}");
-    let code: String = db.scalar("SELECT code FROM whizbang_operator.items WHERE result = 'skipped'").await;
+    assert_eq!(
+        (&summary["done"], &summary["skipped"]),
+        (&json!(4), &json!(1)),
+        "{summary}"
+    );
+    let code: String = db
+        .scalar("SELECT code FROM whizbang_operator.items WHERE result = 'skipped'")
+        .await;
     assert_eq!(code, "unreadable");
 }
 
 async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(db: TestDatabase) {
     let source = Uuid::now_v7();
-    let odd = db.insert(DeadLetter::outbox().source(source).at("-2h")).await;
-    let readable = db.insert(DeadLetter::outbox().source(source).at("-1h").status(2)).await;
-    spoil(&db, "wh_dead_letters", "recovery_status", "dead_letter_id", odd).await;
-    for verb in [&["replay"][..], &["dlq", "unhold"], &["dlq", "retry-by-service"]] {
+    let odd = db
+        .insert(DeadLetter::outbox().source(source).at("-2h"))
+        .await;
+    let readable = db
+        .insert(DeadLetter::outbox().source(source).at("-1h").status(2))
+        .await;
+    spoil(
+        &db,
+        "wh_dead_letters",
+        "recovery_status",
+        "dead_letter_id",
+        odd,
+    )
+    .await;
+    for verb in [
+        &["replay"][..],
+        &["dlq", "unhold"],
+        &["dlq", "retry-by-service"],
+    ] {
         let refused = item(&change(&db, 6, &[verb, &[&text(readable)]].concat()));
         assert_eq!(refused["code"], "unreadable", "{verb:?}: {refused}");
-        assert!(refused["message"].as_str().unwrap().contains(&text(odd)), "{refused}");
+        assert!(
+            refused["message"].as_str().unwrap().contains(&text(odd)),
+            "{refused}"
+        );
     }
     let held = item(&change(&db, 0, &["dlq", "give-up", &text(readable)]));
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
@@ -123,7 +204,10 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     db.insert(Row::earlier_event_of_the_type()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {
         for table in WorkTable::ALL {
-            let row = table.row().stream(Uuid::now_v7()).column(created_at(table), at);
+            let row = table
+                .row()
+                .stream(Uuid::now_v7())
+                .column(created_at(table), at);
             let id = text(db.insert(row).await);
             for words in [
                 &["park", &id, "--accept-deletion"][..],
@@ -134,7 +218,10 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
             }
         }
         for table in [WorkTable::Outbox, WorkTable::Inbox] {
-            let letter = table.dead_letter().stream(Uuid::now_v7()).column("dead_lettered_at", at);
+            let letter = table
+                .dead_letter()
+                .stream(Uuid::now_v7())
+                .column("dead_lettered_at", at);
             let letter = text(db.insert(letter.column("next_recovery_at", at)).await);
             change(&db, 0, &["dlq", "hold", &letter]);
             change(&db, 0, &["dlq", "unhold", &letter]);
@@ -145,5 +232,9 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
 
 /// The column that says when a row was stored.
 fn created_at(table: WorkTable) -> &'static str {
-    if table == WorkTable::Inbox { "received_at" } else { "created_at" }
+    if table == WorkTable::Inbox {
+        "received_at"
+    } else {
+        "created_at"
+    }
 }

@@ -16,7 +16,10 @@ use crate::support::message::{Message, MessageKind};
 use crate::support::row::Row;
 use crate::support::worker::Worker;
 
-const NO_OVERRIDES: Overrides = Overrides { out_of_order: false, lossy: false };
+const NO_OVERRIDES: Overrides = Overrides {
+    out_of_order: false,
+    lossy: false,
+};
 
 /// A message, and what the model knows about it.
 struct Tracked {
@@ -48,23 +51,44 @@ impl<'a> Model<'a> {
     pub async fn start(db: &'a TestDatabase, scenario: &Scenario, seed: u64) -> Self {
         let table = scenario.table;
         let stream = Uuid::now_v7();
-        let mut log = vec![format!("seed {seed}, {table:?}, sequenced: {}", scenario.is_sequenced)];
+        let mut log = vec![format!(
+            "seed {seed}, {table:?}, sequenced: {}",
+            scenario.is_sequenced
+        )];
 
         let mut messages = Vec::new();
         for (arrival, number) in scenario.messages.iter().zip(1..) {
-            let kind = if table == WorkTable::Perspective { MessageKind::Event } else { arrival.kind };
-            let message =
-                Message { is_sequenced: scenario.is_sequenced, ..Message::new(kind, stream, number) };
+            let kind = if table == WorkTable::Perspective {
+                MessageKind::Event
+            } else {
+                arrival.kind
+            };
+            let message = Message {
+                is_sequenced: scenario.is_sequenced,
+                ..Message::new(kind, stream, number)
+            };
             match (table, arrival.import) {
                 (WorkTable::Outbox, _) => message.send(db).await,
-                (WorkTable::Inbox, Some(how)) if db.era() >= Era::C => drop(message.import(db, how).await),
+                (WorkTable::Inbox, Some(how)) if db.era() >= Era::C => {
+                    drop(message.import(db, how).await)
+                }
                 (WorkTable::Inbox, _) => drop(db.insert(message.inbox_row()).await),
                 (WorkTable::Perspective, _) => {
                     db.insert(message.stored_event()).await;
-                    db.insert(Row::perspective_event().id(message.id).event(message.id).stream(stream)).await;
+                    db.insert(
+                        Row::perspective_event()
+                            .id(message.id)
+                            .event(message.id)
+                            .stream(stream),
+                    )
+                    .await;
                 }
             }
-            log.push(format!("message {} is {}: {arrival:?}", number - 1, message.id));
+            log.push(format!(
+                "message {} is {}: {arrival:?}",
+                number - 1,
+                message.id
+            ));
             messages.push(Tracked {
                 message,
                 has_place: false,
@@ -79,17 +103,29 @@ impl<'a> Model<'a> {
         // Most services have handled other messages before, which show whizbang what is usual for each type.
         if !seed.is_multiple_of(4) {
             for kind in [MessageKind::Event, MessageKind::EphemeralEvent] {
-                db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event()).await;
+                db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event())
+                    .await;
             }
         }
 
         let worker = Some(Worker::start(db).await);
-        Self { db, table, worker, messages, operations: Vec::new(), requeued: 0, log }
+        Self {
+            db,
+            table,
+            worker,
+            messages,
+            operations: Vec::new(),
+            requeued: 0,
+            log,
+        }
     }
 
     /// Lets the service finish its work, and empties its tables. Returns how many requeued messages were checked.
     pub async fn finish(mut self) -> usize {
-        let work = Step::Work { fatal: [false; MESSAGES], others_succeed: true };
+        let work = Step::Work {
+            fatal: [false; MESSAGES],
+            others_succeed: true,
+        };
         if self.worker.is_none() {
             self.take(&Step::Restart).await;
         }
@@ -111,10 +147,21 @@ impl<'a> Model<'a> {
         self.log.push(format!("{step:?}"));
         let id = |index: usize| self.messages[index].message.id.to_string();
         match *step {
-            Step::Promote { message, with_followers } => {
-                let followers: &[&str] = if with_followers { &["--with-followers"] } else { &[] };
+            Step::Promote {
+                message,
+                with_followers,
+            } => {
+                let followers: &[&str] = if with_followers {
+                    &["--with-followers"]
+                } else {
+                    &[]
+                };
                 self.change(
-                    &[&["promote", &id(message), "--generation", "g1", "--steal"], followers].concat(),
+                    &[
+                        &["promote", &id(message), "--generation", "g1", "--steal"],
+                        followers,
+                    ]
+                    .concat(),
                 );
             }
             Step::Park { message } => {
@@ -124,7 +171,10 @@ impl<'a> Model<'a> {
             Step::GiveUp { message } => drop(self.change(&["dlq", "give-up", &id(message)])),
             Step::Replay { selection, allow } => self.replay(selection, allow).await,
             Step::Undo { back } => self.undo(back).await,
-            Step::Work { fatal, others_succeed } => self.work(fatal, others_succeed).await,
+            Step::Work {
+                fatal,
+                others_succeed,
+            } => self.work(fatal, others_succeed).await,
             Step::Recovery => self.recover().await,
             Step::TimePasses => self.let_time_pass().await,
             Step::Restart => self.restart().await,
@@ -142,29 +192,49 @@ impl<'a> Model<'a> {
     fn change(&mut self, words: &[&str]) -> Value {
         let flags = ["--reason", "model", "--yes", "-o", "json"];
         let output = Whizbang::new(self.db).args(words).args(flags).run();
-        self.log.push(format!("  exit {}: {}", output.status, summarize(&output.stdout)));
+        self.log.push(format!(
+            "  exit {}: {}",
+            output.status,
+            summarize(&output.stdout)
+        ));
         self.expect(matches!(output.status, 0 | 3 | 6), &output.stderr);
 
         let report: Value = serde_json::from_str(&output.stdout).unwrap_or_default();
         let summary = &report["summary"];
         if words[0] != "undo" && output.status != 6 {
-            self.operations.extend(summary["operation_id"].as_str().map(str::to_owned));
+            self.operations
+                .extend(summary["operation_id"].as_str().map(str::to_owned));
         }
         report
     }
 
     async fn replay(&mut self, selection: Selection, allow: Overrides) {
-        let mut words = vec!["replay".to_owned(), "--again".to_owned(), "--supersede-older".to_owned()];
+        let mut words = vec![
+            "replay".to_owned(),
+            "--again".to_owned(),
+            "--supersede-older".to_owned(),
+        ];
         match selection {
             Selection::Ids(chosen) if chosen.contains(&true) => {
                 // Newest first, as `dlq list` prints them.
-                let ids = self.messages.iter().zip(chosen).rev().filter(|(_, is_chosen)| *is_chosen);
+                let ids = self
+                    .messages
+                    .iter()
+                    .zip(chosen)
+                    .rev()
+                    .filter(|(_, is_chosen)| *is_chosen);
                 words.extend(ids.map(|(tracked, _)| tracked.message.id.to_string()));
             }
             Selection::Ids(_) => return,
-            Selection::Filter { chunk } => words.extend(["--all".to_owned(), format!("--chunk={chunk}")]),
+            Selection::Filter { chunk } => {
+                words.extend(["--all".to_owned(), format!("--chunk={chunk}")])
+            }
         }
-        words.extend(allow.out_of_order.then(|| "--allow-out-of-order".to_owned()));
+        words.extend(
+            allow
+                .out_of_order
+                .then(|| "--allow-out-of-order".to_owned()),
+        );
         words.extend(allow.lossy.then(|| "--allow-lossy".to_owned()));
 
         let queued_before = self.queued().await;
@@ -179,7 +249,9 @@ impl<'a> Model<'a> {
     }
 
     async fn note_handovers(&mut self, report: &Value) {
-        let Some(operation) = report["summary"]["operation_id"].as_str() else { return };
+        let Some(operation) = report["summary"]["operation_id"].as_str() else {
+            return;
+        };
         let handed_over = format!(
             "SELECT ARRAY(SELECT message_id FROM whizbang_operator.items WHERE operation_id = '{operation}' AND code = 'handed-over')"
         );
@@ -191,7 +263,9 @@ impl<'a> Model<'a> {
 
     /// An undo restores a row exactly, even one that the service has damaged, so only its order is checked.
     async fn undo(&mut self, back: usize) {
-        let Some(operation) = self.operations.iter().rev().nth(back).cloned() else { return };
+        let Some(operation) = self.operations.iter().rev().nth(back).cloned() else {
+            return;
+        };
         let queued_before = self.queued().await;
         self.change(&["undo", &operation]);
 
@@ -217,7 +291,11 @@ impl<'a> Model<'a> {
     /// Property 2. A projection item has no message of its own.
     async fn check_identity(&mut self, index: usize) {
         self.requeued += 1;
-        let Tracked { message, is_damaged, .. } = &self.messages[index];
+        let Tracked {
+            message,
+            is_damaged,
+            ..
+        } = &self.messages[index];
         if self.table == WorkTable::Perspective || *is_damaged {
             return;
         }
@@ -238,7 +316,8 @@ impl<'a> Model<'a> {
         }
 
         for earlier in 0..index {
-            let is_overtaken = self.is_known_event(earlier).await && self.is_open_dead_letter(earlier).await;
+            let is_overtaken =
+                self.is_known_event(earlier).await && self.is_open_dead_letter(earlier).await;
             self.expect(
                 !is_overtaken,
                 &format!("message {index} was requeued while {earlier} is a dead letter"),
@@ -248,11 +327,16 @@ impl<'a> Model<'a> {
         // A received event that is already stored keeps its version.
         if !tracked.has_place {
             for later in index + 1..MESSAGES {
-                let has_passed = self.messages[later].message.is_event() && self.messages[later].has_place;
-                self.expect(!has_passed, &format!("message {index} was requeued after {later} had run"));
+                let has_passed =
+                    self.messages[later].message.is_event() && self.messages[later].has_place;
+                self.expect(
+                    !has_passed,
+                    &format!("message {index} was requeued after {later} had run"),
+                );
             }
             // Before era E, nothing in the inbox waits for anything else.
-            self.messages[index].must_go_first = self.table != WorkTable::Inbox || self.db.era() >= Era::E;
+            self.messages[index].must_go_first =
+                self.table != WorkTable::Inbox || self.db.era() >= Era::E;
         }
     }
 
@@ -274,7 +358,9 @@ impl<'a> Model<'a> {
     }
 
     async fn work(&mut self, fatal: [bool; MESSAGES], others_succeed: bool) {
-        let Some(mut worker) = self.worker.take() else { return };
+        let Some(mut worker) = self.worker.take() else {
+            return;
+        };
 
         let mut claimed = if self.table == WorkTable::Inbox {
             let (claimed, links) = worker.claim_received(self.db.era()).await;
@@ -298,13 +384,17 @@ impl<'a> Model<'a> {
         for id in claimed {
             let index = self.index_of(id);
             if fatal[index] {
-                worker.dead_letter(self.table, id, Some("System.TimeoutException: no answer")).await;
+                worker
+                    .dead_letter(self.table, id, Some("System.TimeoutException: no answer"))
+                    .await;
                 self.messages[index].must_go_first = false;
             } else if others_succeed {
                 worker.complete(self.table, id).await;
                 self.succeed(id).await;
             } else {
-                worker.fail(self.table, id, "System.TimeoutException: no answer").await;
+                worker
+                    .fail(self.table, id, "System.TimeoutException: no answer")
+                    .await;
             }
         }
         self.worker = Some(worker);
@@ -320,12 +410,17 @@ impl<'a> Model<'a> {
         if self.table != WorkTable::Inbox {
             self.take_place(id);
         }
-        self.expect(places(self.db, id).await == 0, "a message that succeeded can run again");
+        self.expect(
+            places(self.db, id).await == 0,
+            "a message that succeeded can run again",
+        );
     }
 
     async fn recover(&mut self) {
         let queued_before = self.queued().await;
-        let Some(worker) = &mut self.worker else { return };
+        let Some(worker) = &mut self.worker else {
+            return;
+        };
         worker.recover_due(10).await;
 
         for index in self.queued().await.difference(&queued_before).copied() {
@@ -348,7 +443,11 @@ impl<'a> Model<'a> {
             .await;
         if self.table == WorkTable::Inbox {
             let finished = format!("SELECT message_id FROM {state} WHERE processed_at IS NOT NULL");
-            self.db.execute(&format!("DELETE FROM wh_inbox WHERE message_id IN ({finished})")).await;
+            self.db
+                .execute(&format!(
+                    "DELETE FROM wh_inbox WHERE message_id IN ({finished})"
+                ))
+                .await;
         }
     }
 
@@ -356,7 +455,9 @@ impl<'a> Model<'a> {
         match self.worker.take() {
             Some(worker) => {
                 worker.vanish().await;
-                self.db.execute("DELETE FROM wh_active_streams; DELETE FROM wh_service_instances").await;
+                self.db
+                    .execute("DELETE FROM wh_active_streams; DELETE FROM wh_service_instances")
+                    .await;
             }
             None => self.worker = Some(Worker::start(self.db).await),
         }
@@ -381,7 +482,11 @@ impl<'a> Model<'a> {
     }
 
     async fn queued(&self) -> BTreeSet<usize> {
-        self.queue().await.into_iter().map(|id| self.index_of(id)).collect()
+        self.queue()
+            .await
+            .into_iter()
+            .map(|id| self.index_of(id))
+            .collect()
     }
 
     async fn is_queued(&self, index: usize) -> bool {
@@ -400,7 +505,11 @@ impl<'a> Model<'a> {
 
     /// Whether the message is an event, and the database has another event of its type to show that.
     async fn is_known_event(&self, index: usize) -> bool {
-        let Tracked { message, is_damaged, .. } = &self.messages[index];
+        let Tracked {
+            message,
+            is_damaged,
+            ..
+        } = &self.messages[index];
         let has_sibling = format!(
             "SELECT EXISTS (SELECT FROM wh_event_store WHERE event_type = '{}')",
             message.kind.type_name()
@@ -409,7 +518,10 @@ impl<'a> Model<'a> {
     }
 
     fn index_of(&self, id: Uuid) -> usize {
-        self.messages.iter().position(|tracked| tracked.message.id == id).unwrap()
+        self.messages
+            .iter()
+            .position(|tracked| tracked.message.id == id)
+            .unwrap()
     }
 
     #[track_caller]
@@ -422,6 +534,8 @@ impl<'a> Model<'a> {
 fn summarize(stdout: &str) -> String {
     let report: Value = serde_json::from_str(stdout).unwrap_or_default();
     let rows = report["data"].as_array().into_iter().flatten();
-    let results: Vec<String> = rows.map(|row| format!("{} {}", row["result"], row["code"])).collect();
+    let results: Vec<String> = rows
+        .map(|row| format!("{} {}", row["result"], row["code"]))
+        .collect();
     results.join(", ")
 }

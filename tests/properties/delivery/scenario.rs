@@ -76,13 +76,26 @@ pub struct Overrides {
 }
 
 pub fn scenario() -> impl Strategy<Value = Scenario> {
-    let table = select(vec![WorkTable::Outbox, WorkTable::Inbox, WorkTable::Inbox, WorkTable::Perspective]);
+    let table = select(vec![
+        WorkTable::Outbox,
+        WorkTable::Inbox,
+        WorkTable::Inbox,
+        WorkTable::Perspective,
+    ]);
     let messages = prop::collection::vec(arrival(), MESSAGES);
-    let steps = (prop::collection::vec(failure(), 2), prop::collection::vec(step(), STEPS));
+    let steps = (
+        prop::collection::vec(failure(), 2),
+        prop::collection::vec(step(), STEPS),
+    );
 
-    (table, messages, any::<bool>(), steps).prop_map(|(table, messages, is_sequenced, (failures, steps))| {
-        Scenario { table, messages, is_sequenced, steps: [failures, steps].concat() }
-    })
+    (table, messages, any::<bool>(), steps).prop_map(
+        |(table, messages, is_sequenced, (failures, steps))| Scenario {
+            table,
+            messages,
+            is_sequenced,
+            steps: [failures, steps].concat(),
+        },
+    )
 }
 
 fn arrival() -> impl Strategy<Value = Arrival> {
@@ -91,17 +104,25 @@ fn arrival() -> impl Strategy<Value = Arrival> {
         1 => Just(MessageKind::EphemeralEvent),
         1 => Just(MessageKind::Command),
     ];
-    let import = any::<(bool, bool)>()
-        .prop_map(|(has_session, has_envelope_type)| BrokerImport { has_session, has_envelope_type });
+    let import = any::<(bool, bool)>().prop_map(|(has_session, has_envelope_type)| BrokerImport {
+        has_session,
+        has_envelope_type,
+    });
     (kind, prop::option::weighted(0.3, import)).prop_map(|(kind, import)| Arrival { kind, import })
 }
 
 /// A step that is likely to make dead letters.
 fn failure() -> impl Strategy<Value = Step> {
-    let promote = (0..MESSAGES, prop::bool::weighted(0.3))
-        .prop_map(|(message, with_followers)| Step::Promote { message, with_followers });
-    let work = any::<([bool; MESSAGES], bool)>()
-        .prop_map(|(fatal, others_succeed)| Step::Work { fatal, others_succeed });
+    let promote = (0..MESSAGES, prop::bool::weighted(0.3)).prop_map(|(message, with_followers)| {
+        Step::Promote {
+            message,
+            with_followers,
+        }
+    });
+    let work = any::<([bool; MESSAGES], bool)>().prop_map(|(fatal, others_succeed)| Step::Work {
+        fatal,
+        others_succeed,
+    });
     prop_oneof![3 => promote, 2 => work]
 }
 
@@ -110,8 +131,13 @@ fn step() -> impl Strategy<Value = Step> {
         any::<[bool; MESSAGES]>().prop_map(Selection::Ids),
         select(vec![1, 500]).prop_map(|chunk| Selection::Filter { chunk }),
     ];
-    let allow = (prop::bool::weighted(0.2), prop::bool::weighted(0.2))
-        .prop_map(|(out_of_order, lossy)| Overrides { out_of_order, lossy });
+    let allow =
+        (prop::bool::weighted(0.2), prop::bool::weighted(0.2)).prop_map(|(out_of_order, lossy)| {
+            Overrides {
+                out_of_order,
+                lossy,
+            }
+        });
 
     prop_oneof![
         7 => failure(),

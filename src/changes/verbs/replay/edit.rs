@@ -62,11 +62,19 @@ impl Verb for Editing {
                 );
             }
             if known.facts.details.event.is_some() {
-                item.warnings.push("its event in the event store keeps the old body".to_owned());
+                item.warnings
+                    .push("its event in the event store keeps the old body".to_owned());
             }
             let places = self.changed.len();
-            let places = if places == 1 { "1 place".to_owned() } else { format!("{places} places") };
-            item.effect = format!("given up; a copy (new id, body edited in {places}) {}", item.effect);
+            let places = if places == 1 {
+                "1 place".to_owned()
+            } else {
+                format!("{places} places")
+            };
+            item.effect = format!(
+                "given up; a copy (new id, body edited in {places}) {}",
+                item.effect
+            );
         }
         Ok(planned)
     }
@@ -80,7 +88,11 @@ impl Verb for Editing {
         self.replay.lock(tx, ids, OnLocked::Wait).await
     }
 
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Item>)],
+    ) -> Result<Vec<Outcome>> {
         let mut outcomes = Vec::with_capacity(items.len());
         for (ordinal, item) in items {
             outcomes.push(self.send(tx, *ordinal, item).await?);
@@ -90,29 +102,59 @@ impl Verb for Editing {
 }
 
 impl Editing {
-    async fn send(&self, tx: &mut AuditedTx<'_>, ordinal: i32, item: &Planned<Item>) -> Result<Outcome> {
-        let Some((known, table)) = item.facts.as_ref().and_then(|known| Some((known, known.facts.table?)))
+    async fn send(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ordinal: i32,
+        item: &Planned<Item>,
+    ) -> Result<Outcome> {
+        let Some((known, table)) = item
+            .facts
+            .as_ref()
+            .and_then(|known| Some((known, known.facts.table?)))
         else {
             return Ok(moved(item));
         };
         let choice = &known.facts.choice;
         let letter = &choice.chosen.letter;
-        let image = (ordinal, letter.dead_letter_id, table_name(&letter.source_table));
+        let image = (
+            ordinal,
+            letter.dead_letter_id,
+            table_name(&letter.source_table),
+        );
         images::of_dead_letters(tx, &[image]).await?;
-        match edits::send(tx, table, &replayed(known), &self.edit, self.options.restore_priority).await? {
+        match edits::send(
+            tx,
+            table,
+            &replayed(known),
+            &self.edit,
+            self.options.restore_priority,
+        )
+        .await?
+        {
             EditOutcome::Done => {}
             EditOutcome::Moved => return Ok(moved(item)),
         }
-        let entry = Entry { actor: &self.actor, text: &self.note };
+        let entry = Entry {
+            actor: &self.actor,
+            text: &self.note,
+        };
         let disposition = Disposition::MARK_PERMANENTLY_FAILED;
         let given_up =
-            dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry).await?;
+            dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry)
+                .await?;
         let Some(left) = given_up.get(&letter.dead_letter_id) else {
-            return Err(Error::bug("could not mark the edited message's dead letter as given up"));
+            return Err(Error::bug(
+                "could not mark the edited message's dead letter as given up",
+            ));
         };
         let operation = tx.operation_id();
         compared::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())]).await?;
-        let others: Vec<Uuid> = choice.others.iter().map(|other| other.letter.dead_letter_id).collect();
+        let others: Vec<Uuid> = choice
+            .others
+            .iter()
+            .map(|other| other.letter.dead_letter_id)
+            .collect();
         let instead = vec![letter.dead_letter_id; others.len()];
         let superseded = replay::supersede(tx, &others, &instead).await?;
         let notified = notify::work(tx, table, &[known.facts.stream_id]).await?;
@@ -123,7 +165,12 @@ impl Editing {
         after["left"] = left.state.clone();
         after["changed"] = json!(self.changed);
         after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
-        let message = format!("message {}: {}; {}", self.edit.message_id, item.effect, notified.phrase());
+        let message = format!(
+            "message {}: {}; {}",
+            self.edit.message_id,
+            item.effect,
+            notified.phrase()
+        );
         Ok(done(item, message, after))
     }
 }
@@ -137,16 +184,17 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
             let message = "a projection row only references an event, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
-            let message =
-                "only the service can fully requeue an inbox message, and it doesn't accept an edited body";
-            item.objections.push(Objection::new("service-only", message));
+            let message = "only the service can fully requeue an inbox message, and it doesn't accept an edited body";
+            item.objections
+                .push(Objection::new("service-only", message));
         } else if known.facts.details.body == Body::InEventStore {
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.details.event.is_some() {
             let message = "the service would store the edited event alongside the original, so \
              projections would apply both";
-            item.objections.push(Objection::new("event-stored", message));
+            item.objections
+                .push(Objection::new("event-stored", message));
         }
     }
 }

@@ -82,6 +82,9 @@ impl Default for Options {
 impl Options {
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
-        Ok(Self { overrides: Overrides::recorded(parameters), ..recorded::options(parameters)? })
+        Ok(Self {
+            overrides: Overrides::recorded(parameters),
+            ..recorded::options(parameters)?
+        })
     }
 }

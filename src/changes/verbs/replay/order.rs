@@ -56,15 +56,26 @@ impl StreamOrder {
 
         let mut in_streams = replay_order::stream_letters(tx, &letters).await?;
         drop_foreign(tx, &mut in_streams, details).await?;
-        let habits = replay_facts::habits(tx, &types_to_sample(&letters, details, &in_streams)).await?;
-        for letter in in_streams.iter_mut().filter(|letter| letter.is_event.is_none()) {
-            letter.is_event = habits.get(&letter.message_type).and_then(|habits| habits.is_event);
+        let habits =
+            replay_facts::habits(tx, &types_to_sample(&letters, details, &in_streams)).await?;
+        for letter in in_streams
+            .iter_mut()
+            .filter(|letter| letter.is_event.is_none())
+        {
+            letter.is_event = habits
+                .get(&letter.message_type)
+                .and_then(|habits| habits.is_event);
         }
 
-        let unstored = in_streams.iter().filter(|letter| letter.is_event == Some(true) && !letter.was_stored);
+        let unstored = in_streams
+            .iter()
+            .filter(|letter| letter.is_event == Some(true) && !letter.was_stored);
         let with_arrival = |letter: &StreamLetter| {
             let before = details.get(&letter.dead_letter_id)?.before;
-            Some((letter.dead_letter_id, before.and_then(|before| before.created_at)))
+            Some((
+                letter.dead_letter_id,
+                before.and_then(|before| before.created_at),
+            ))
         };
         let received = unstored.filter(|letter| letter.queue.table == WorkTable::Inbox);
         let later_events =
@@ -111,7 +122,10 @@ impl StreamOrder {
     pub fn earlier_requeued(&self, letter: Uuid) -> Option<Objection> {
         let former = self.former_places.get(&letter)?;
         let overtakes = former.overtakes(&self.neighbours(letter))
-            || self.later(letter).events.is_some_and(|events| events.follows_requeued);
+            || self
+                .later(letter)
+                .events
+                .is_some_and(|events| events.follows_requeued);
 
         overtakes.then(|| {
             let message = format!(
@@ -136,14 +150,20 @@ impl StreamOrder {
 
     /// Whether the order of its stream depends on when the message returns.
     pub(super) fn is_contested(&self, letter: Uuid) -> bool {
-        self.queues.has_neighbours(letter) || self.later(letter).events.is_some_and(|later| later.waits)
+        self.queues.has_neighbours(letter)
+            || self.later(letter).events.is_some_and(|later| later.waits)
     }
 }
 
 /// The candidates also include the other dead letters of each message.
 fn letters_among(found: &ReplayCandidates, is_asked: impl Fn(&Uuid) -> bool) -> Vec<&DeadLetter> {
-    let letters = found.candidates.iter().map(|candidate| candidate.letter.as_ref());
-    letters.filter(|letter| is_asked(&letter.dead_letter_id)).collect()
+    let letters = found
+        .candidates
+        .iter()
+        .map(|candidate| candidate.letter.as_ref());
+    letters
+        .filter(|letter| is_asked(&letter.dead_letter_id))
+        .collect()
 }
 
 /// The types of the received messages for which the event store and the audit log leave questions open.
@@ -154,13 +174,22 @@ fn types_to_sample(
 ) -> BTreeSet<String> {
     let needs_columns = |letter: &&&DeadLetter| {
         let known = &details[&letter.dead_letter_id];
-        replay_table(letter) == Some(WorkTable::Inbox) && known.before.is_none() && known.event.is_none()
+        replay_table(letter) == Some(WorkTable::Inbox)
+            && known.before.is_none()
+            && known.event.is_none()
     };
-    let needs_kind =
-        |letter: &&StreamLetter| letter.queue.table == WorkTable::Inbox && letter.is_event.is_none();
+    let needs_kind = |letter: &&StreamLetter| {
+        letter.queue.table == WorkTable::Inbox && letter.is_event.is_none()
+    };
 
-    let own = letters.iter().filter(needs_columns).map(|letter| &letter.message_type);
-    let others = in_streams.iter().filter(needs_kind).map(|letter| &letter.message_type);
+    let own = letters
+        .iter()
+        .filter(needs_columns)
+        .map(|letter| &letter.message_type);
+    let others = in_streams
+        .iter()
+        .filter(needs_kind)
+        .map(|letter| &letter.message_type);
     own.chain(others).cloned().collect()
 }
 
@@ -177,8 +206,13 @@ async fn drop_foreign(
     }
 
     let found = replay_owners::find(tx, &others).await?;
-    let foreign = found.candidates.iter().filter(|candidate| candidate.owner == Owner::Foreign);
-    let foreign: BTreeSet<Uuid> = foreign.map(|candidate| candidate.letter.dead_letter_id).collect();
+    let foreign = found
+        .candidates
+        .iter()
+        .filter(|candidate| candidate.owner == Owner::Foreign);
+    let foreign: BTreeSet<Uuid> = foreign
+        .map(|candidate| candidate.letter.dead_letter_id)
+        .collect();
     letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));
     Ok(())
 }

@@ -41,13 +41,19 @@ impl Outlook {
                 flags: Some(Vec::new()),
             };
         }
-        let why: Vec<&str> = decisive.iter().map(|objection| objection.message.as_str()).collect();
-        let flags: Option<BTreeSet<&str>> = decisive.iter().map(|objection| objection.flag).collect();
+        let why: Vec<&str> = decisive
+            .iter()
+            .map(|objection| objection.message.as_str())
+            .collect();
+        let flags: Option<BTreeSet<&str>> =
+            decisive.iter().map(|objection| objection.flag).collect();
         let flags = flags.map(Vec::from_iter);
         Self {
             replayable: false,
             why: why.join("; "),
-            replayable_in_bulk: decisive.iter().all(|objection| objection.lapses_with.is_some()),
+            replayable_in_bulk: decisive
+                .iter()
+                .all(|objection| objection.lapses_with.is_some()),
             flags,
         }
     }
@@ -88,7 +94,9 @@ pub async fn outlooks(
     for (service, letters) in services {
         let judge = async |tx: &mut ReadTx<'_>| {
             tx.limit(LIMIT).await?;
-            Replaying::new(Options::default(), settings)?.plan(tx, &letters).await
+            Replaying::new(Options::default(), settings)?
+                .plan(tx, &letters)
+                .await
         };
         match store.read_of(service, judge).await {
             Ok(planned) => {
@@ -102,5 +110,8 @@ pub async fn outlooks(
 }
 
 fn is_no_answer(status: ExitStatus) -> bool {
-    matches!(status, ExitStatus::Forbidden | ExitStatus::Schema | ExitStatus::Config | ExitStatus::Timeout)
+    matches!(
+        status,
+        ExitStatus::Forbidden | ExitStatus::Schema | ExitStatus::Config | ExitStatus::Timeout
+    )
 }

@@ -17,7 +17,9 @@ use crate::domain::recovery_policy::policy;
 use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
 use crate::domain::replay::earlier::{Batch, Requeue};
 use crate::domain::replay::facts::{BeforeImage, Details, Facts};
-use crate::domain::replay::objections::{Rules, objections, overtaken, overtaken_in_inbox, warnings};
+use crate::domain::replay::objections::{
+    Rules, objections, overtaken, overtaken_in_inbox, warnings,
+};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
@@ -30,7 +32,9 @@ use crate::store::ReadTx;
 use crate::store::record::closed_sagas::Sought;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::UnreadableLetter;
-use crate::store::service::{campaigns, instances, replay_facts, replay_owners, rerun, service_settings};
+use crate::store::service::{
+    campaigns, instances, replay_facts, replay_owners, rerun, service_settings,
+};
 
 #[derive(Clone, Debug)]
 pub struct Item {
@@ -49,7 +53,10 @@ async fn resolve(
 ) -> Result<(replay_owners::ReplayCandidates, Choices)> {
     tx.capabilities().require_work_columns()?;
     let found = replay_owners::find(tx, ids).await?;
-    let choices = ids.iter().map(|&id| (id, choose(id, options.table, found.of(id)))).collect();
+    let choices = ids
+        .iter()
+        .map(|&id| (id, choose(id, options.table, found.of(id))))
+        .collect();
     Ok((found, choices))
 }
 
@@ -78,7 +85,9 @@ pub(super) async fn locate(
 }
 
 fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLetter> {
-    letters.iter().find(|odd| odd.dead_letter_id == named || odd.source_id == named)
+    letters
+        .iter()
+        .find(|odd| odd.dead_letter_id == named || odd.source_id == named)
 }
 
 /// Resolves the ids, collects the objections, and places each message.
@@ -90,13 +99,19 @@ pub async fn plan(
 ) -> Result<Vec<Planned<Item>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
     let letters = || {
-        choices.iter().filter_map(|(_, choice)| choice.as_ref()).map(|choice| choice.chosen.letter.as_ref())
+        choices
+            .iter()
+            .filter_map(|(_, choice)| choice.as_ref())
+            .map(|choice| choice.chosen.letter.as_ref())
     };
     let chosen: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
     let chosen: Vec<Uuid> = chosen.into_iter().collect();
     let unknown = UnknownIds::read(tx, &choices, options).await?;
     if chosen.is_empty() && found.unreadable.is_empty() {
-        return Ok(choices.into_iter().map(|(id, _)| unknown.planned(id)).collect());
+        return Ok(choices
+            .into_iter()
+            .map(|(id, _)| unknown.planned(id))
+            .collect());
     }
     let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
     let order = StreamOrder::read_with(tx, &found, &details).await?;
@@ -150,8 +165,16 @@ pub async fn plan(
         }
         // An outdated dead letter is refused anyway, and must not take the turn of the newer one.
         let work = (replay_table(letter), letter.source_id);
-        let twice = if choice.newer.is_some() { named } else { *first.entry(work).or_insert(named) };
-        let rival = found.unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival);
+        let twice = if choice.newer.is_some() {
+            named
+        } else {
+            *first.entry(work).or_insert(named)
+        };
+        let rival = found
+            .unreadable
+            .iter()
+            .find(|odd| odd.source_id == letter.source_id)
+            .map(unknown_rival);
         let sagas = sagas.get(&letter.dead_letter_id);
         let mut item = planner.judge(named, choice, (twice != named).then_some(twice))?;
         item.objections.extend(rival);
@@ -162,9 +185,13 @@ pub async fn plan(
     planner.place(&mut planned);
     let campaigns = campaigns::of_dead_letters(tx, &chosen, false).await?;
     for item in &mut planned {
-        let letter = item.target.as_ref().and_then(|target| target.dead_letter_id);
+        let letter = item
+            .target
+            .as_ref()
+            .and_then(|target| target.dead_letter_id);
         let campaign = letter.and_then(|letter| campaigns.get(&letter));
-        item.warnings.extend(campaign.and_then(|(cohort, probe)| cohort.warning(*probe)));
+        item.warnings
+            .extend(campaign.and_then(|(cohort, probe)| cohort.warning(*probe)));
     }
     Ok(planned)
 }
@@ -281,14 +308,19 @@ impl Planner<'_> {
     /// Objects to the items that would overtake a dead letter, which depends on how the other items are requeued.
     fn check_earlier_letters(&self, planned: &mut [Planned<Item>]) {
         let member = |item: &Planned<Item>| {
-            let requeue =
-                if item.facts.as_ref()?.facts.handed_over { Requeue::AtNextScan } else { Requeue::Now };
+            let requeue = if item.facts.as_ref()?.facts.handed_over {
+                Requeue::AtNextScan
+            } else {
+                Requeue::Now
+            };
             Some((item.dead_letter_id()?, requeue))
         };
         let batch: Batch = planned.iter().filter_map(member).collect();
 
         for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
-            let objection = item.dead_letter_id().and_then(|id| self.order.earlier_letters(id, &batch));
+            let objection = item
+                .dead_letter_id()
+                .and_then(|id| self.order.earlier_letters(id, &batch));
             item.objections.extend(objection);
         }
     }
@@ -323,7 +355,10 @@ impl Planner<'_> {
                 && known.facts.table == Some(WorkTable::Outbox)
                 && let Some(stream) = known.facts.stream_id
             {
-                streams.entry(stream).or_default().push((known.facts.choice.chosen.letter.source_id, index));
+                streams
+                    .entry(stream)
+                    .or_default()
+                    .push((known.facts.choice.chosen.letter.source_id, index));
             }
         }
         for mut members in streams.into_values() {
@@ -343,20 +378,27 @@ impl Planner<'_> {
         }
         for item in planned {
             if let Some(known) = &item.facts {
-                let later = self.order.later(known.facts.choice.chosen.letter.dead_letter_id);
+                let later = self
+                    .order
+                    .later(known.facts.choice.chosen.letter.dead_letter_id);
                 if later.waits {
                     item.objections.extend(overtaken(known.facts.place));
                 }
                 if let Some(events) = later.events {
-                    item.objections.extend(overtaken_in_inbox(events, known.facts.handed_over));
+                    item.objections
+                        .extend(overtaken_in_inbox(events, known.facts.handed_over));
                 }
-                if item.objections.iter().all(|objection| objection.flag.is_some()) {
-                    item.warnings.extend(warnings(&known.facts, &known.restoration, self.rules));
+                if item
+                    .objections
+                    .iter()
+                    .all(|objection| objection.flag.is_some())
+                {
+                    item.warnings
+                        .extend(warnings(&known.facts, &known.restoration, self.rules));
                     // Warn that a message may run twice even if `--again` allows it.
-                    let ran = item
-                        .objections
-                        .iter()
-                        .filter(|found| again && matches!(found.code, "ran-since" | "already-handled"));
+                    let ran = item.objections.iter().filter(|found| {
+                        again && matches!(found.code, "ran-since" | "already-handled")
+                    });
                     item.warnings.extend(ran.map(|found| found.message.clone()));
                 }
                 item.effect = known.effect();
@@ -379,7 +421,10 @@ impl Planner<'_> {
             message_id: letter.source_id,
             saved,
             // Without a before-image, guess the time from the event or the id. The neighbours limit the guess.
-            original: former.map(|former| former.at).or(details.event.map(|event| event.created_at)).or(made),
+            original: former
+                .map(|former| former.at)
+                .or(details.event.map(|event| event.created_at))
+                .or(made),
             neighbours: self.order.neighbours(letter.dead_letter_id),
         }
     }
@@ -395,9 +440,14 @@ impl Item {
             }
             Some(WorkTable::Outbox) => "returns to the outbox without a stream".to_owned(),
             Some(WorkTable::Inbox) => {
-                format!("returns to the inbox with received_at {}", facts.place.at().rfc3339())
+                format!(
+                    "returns to the inbox with received_at {}",
+                    facts.place.at().rfc3339()
+                )
             }
-            Some(WorkTable::Perspective) => "returns to its projection at its event's position".to_owned(),
+            Some(WorkTable::Perspective) => {
+                "returns to its projection at its event's position".to_owned()
+            }
             None => return String::new(),
         };
         let given_up = facts.choice.others.len();
@@ -420,7 +470,11 @@ impl Item {
     /// letters.
     pub fn after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
         let facts = &self.facts;
-        let others = facts.choice.others.iter().map(|other| other.letter.dead_letter_id);
+        let others = facts
+            .choice
+            .others
+            .iter()
+            .map(|other| other.letter.dead_letter_id);
         let superseded: Vec<&Value> = others.filter_map(|id| superseded.get(&id)).collect();
         json!({
             "handed_over": facts.handed_over,
@@ -445,7 +499,9 @@ impl Item {
         let mut columns = serde_json::Map::new();
         for &name in &self.restoration.inferred {
             let value = match name {
-                "is_event" => json!(self.facts.evidence.is_event || self.facts.habits.is_event == Some(true)),
+                "is_event" => {
+                    json!(self.facts.evidence.is_event || self.facts.habits.is_event == Some(true))
+                }
                 "flags" => json!(self.facts.habits.flags),
                 _ => continue,
             };

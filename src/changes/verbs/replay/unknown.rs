@@ -26,18 +26,29 @@ impl UnknownIds {
         choices: &[(Uuid, Option<Choice>)],
         options: &Options,
     ) -> Result<Self> {
-        let ids: Vec<Uuid> =
-            choices.iter().filter(|(_, choice)| choice.is_none()).map(|(id, _)| *id).collect();
-        Ok(Self { table: options.table, others: other_ids::find(tx, &ids).await? })
+        let ids: Vec<Uuid> = choices
+            .iter()
+            .filter(|(_, choice)| choice.is_none())
+            .map(|(id, _)| *id)
+            .collect();
+        Ok(Self {
+            table: options.table,
+            others: other_ids::find(tx, &ids).await?,
+        })
     }
 
     pub(super) fn planned(&self, named: Uuid) -> Planned<Item> {
         // An id known only from the audit log may still have a dead letter that `--table` excluded.
         let may_be_elsewhere =
             |other: &&OtherId| self.table.is_some() && matches!(other, OtherId::Recorded { .. });
-        let other = self.others.get(&named).filter(|other| !may_be_elsewhere(other));
+        let other = self
+            .others
+            .get(&named)
+            .filter(|other| !may_be_elsewhere(other));
         let message = match (other, self.table) {
-            (Some(other), _) => format!("no dead letter has this id: {}", other.sentence(named, "")),
+            (Some(other), _) => {
+                format!("no dead letter has this id: {}", other.sentence(named, ""))
+            }
             (None, Some(table)) => {
                 format!("no dead letter from the {table} has this id or message id")
             }

@@ -50,13 +50,19 @@ pub struct Replaying {
 pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
     let options = Options::recorded(parameters)?;
     let sagas = sagas::guarded(settings, &options)?;
-    let planned = parameters["sagas"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let planned = parameters["sagas"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str);
     for name in planned {
         if !sagas.iter().any(|saga| saga.name == name) {
-            let message =
-                format!("the plan checked {name} sagas, but the current configuration doesn't define them");
-            return Err(Error::config(message)
-                .hint(format!("add the plan's original [saga.{name}] section to the configuration file")));
+            let message = format!(
+                "the plan checked {name} sagas, but the current configuration doesn't define them"
+            );
+            return Err(Error::config(message).hint(format!(
+                "add the plan's original [saga.{name}] section to the configuration file"
+            )));
         }
     }
     Replaying::new(options, settings)
@@ -66,8 +72,17 @@ impl Replaying {
     /// Fails if the saga definitions cannot be read.
     pub fn new(options: Options, settings: &Settings) -> Result<Self> {
         let sagas = sagas::guarded(settings, &options)?;
-        let sagas = sagas.iter().filter(|saga| saga.messages.is_some()).cloned().collect();
-        Ok(Self { options, sagas, library_sagas: settings.library_sagas.value, partitions: Cell::new(None) })
+        let sagas = sagas
+            .iter()
+            .filter(|saga| saga.messages.is_some())
+            .cloned()
+            .collect();
+        Ok(Self {
+            options,
+            sagas,
+            library_sagas: settings.library_sagas.value,
+            partitions: Cell::new(None),
+        })
     }
 }
 
@@ -81,7 +96,10 @@ fn message(item: &Item) -> Uuid {
 
 /// The dead letters that an item changes.
 fn touched(choice: &Choice) -> impl Iterator<Item = Uuid> {
-    let others = choice.others.iter().map(|other| other.letter.dead_letter_id);
+    let others = choice
+        .others
+        .iter()
+        .map(|other| other.letter.dead_letter_id);
     std::iter::once(choice.chosen.letter.dead_letter_id).chain(others)
 }
 
@@ -115,14 +133,21 @@ impl Verb for Replaying {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
         let may_be_unknown = self.options.overrides.include_closed_sagas;
-        let sagas = Sought { configured: &self.sagas, library: self.library_sagas, may_be_unknown };
+        let sagas = Sought {
+            configured: &self.sagas,
+            library: self.library_sagas,
+            may_be_unknown,
+        };
         plan(tx, ids, &self.options, sagas).await
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
     fn judge_batch(&self, planned: &mut [Planned<Item>], overrides: &[&'static str]) {
         let handed_over = |item: &Planned<Item>| {
-            item.facts.as_ref().is_some_and(|known| known.facts.handed_over) && item.ready(overrides)
+            item.facts
+                .as_ref()
+                .is_some_and(|known| known.facts.handed_over)
+                && item.ready(overrides)
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
         let wait = exact(longest_wait(count as u64));
@@ -139,11 +164,21 @@ impl Verb for Replaying {
         tx: &mut ReadTx<'_>,
         planned: &[Planned<Item>],
     ) -> Result<BTreeMap<Uuid, Subject>> {
-        let items = || planned.iter().filter_map(|item| Some((item.named, item.facts.as_ref()?)));
+        let items = || {
+            planned
+                .iter()
+                .filter_map(|item| Some((item.named, item.facts.as_ref()?)))
+        };
         let mut errors =
             replay_facts::error_texts(tx, items().map(|(_, item)| letter(item)).collect()).await?;
         let subject = |(named, item): (Uuid, &Item)| {
-            (named, Subject::of_letter(&item.facts.choice.chosen.letter, errors.remove(&letter(item))))
+            (
+                named,
+                Subject::of_letter(
+                    &item.facts.choice.chosen.letter,
+                    errors.remove(&letter(item)),
+                ),
+            )
         };
         Ok(items().map(subject).collect())
     }
@@ -153,7 +188,11 @@ impl Verb for Replaying {
     /// Even larger chunks would need too many stream locks (`lock_streams.sql`), and two connections would wait for
     /// each other.
     fn chunk(&self, capabilities: &Capabilities) -> u32 {
-        if capabilities.outbox_stream_index() { bulk::CHUNK } else { 4 * bulk::CHUNK }
+        if capabilities.outbox_stream_index() {
+            bulk::CHUNK
+        } else {
+            4 * bulk::CHUNK
+        }
     }
 
     fn is_shared(&self) -> bool {
@@ -161,10 +200,18 @@ impl Verb for Replaying {
     }
 
     fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
-        item.facts.iter().flat_map(|item| touched(&item.facts.choice)).collect()
+        item.facts
+            .iter()
+            .flat_map(|item| touched(&item.facts.choice))
+            .collect()
     }
 
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], on_locked: OnLocked) -> Result<Locks> {
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+        on_locked: OnLocked,
+    ) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
             // A bulk change locks all dead letters of the messages, so that it need not look up their owners first.
             return replay::lock(tx, ids).await.map(Locks::without_lookup);
@@ -174,14 +221,20 @@ impl Verb for Replaying {
         let letters: BTreeSet<Uuid> = choices().flat_map(touched).collect();
         let letters: Vec<Uuid> = letters.into_iter().collect();
         let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
-        let placed =
-            choices().filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox));
-        let streams: Vec<Uuid> = placed.filter_map(|choice| choice.chosen.letter.stream()).collect();
+        let placed = choices()
+            .filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox));
+        let streams: Vec<Uuid> = placed
+            .filter_map(|choice| choice.chosen.letter.stream())
+            .collect();
         replay::lock_streams(tx, &streams).await?;
         Ok(Locks::new(locked, found))
     }
 
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Item>)],
+    ) -> Result<Vec<Outcome>> {
         let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
         let mut related = RelatedRows::default();
         let by_service = tx.capabilities().recovery().follows_message;
@@ -192,7 +245,9 @@ impl Verb for Replaying {
         }
         for table in WorkTable::ALL {
             let members = items.iter().filter_map(|(_, item)| item.facts.as_ref());
-            let mut members: Vec<&Item> = members.filter(|item| item.facts.table == Some(table)).collect();
+            let mut members: Vec<&Item> = members
+                .filter(|item| item.facts.table == Some(table))
+                .collect();
             // Messages that go to the end of a stream are placed in insertion order.
             members.sort_by_key(|item| (item.facts.stream_id, item.facts.place.at()));
             if members.is_empty() {
@@ -201,12 +256,19 @@ impl Verb for Replaying {
             let (handed_over, members): (Vec<&Item>, Vec<&Item>) =
                 members.into_iter().partition(|item| item.facts.handed_over);
             if !handed_over.is_empty() {
-                let letters: Vec<_> =
-                    handed_over.iter().map(|item| (letter(item), item.facts.stream_id)).collect();
+                let letters: Vec<_> = handed_over
+                    .iter()
+                    .map(|item| (letter(item), item.facts.stream_id))
+                    .collect();
                 recovery::hand_over(tx, &letters).await?;
-                self.follow_up(tx, table, &handed_over, &mut related).await?;
+                self.follow_up(tx, table, &handed_over, &mut related)
+                    .await?;
                 let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);
-                notified.extend(handed_over.iter().map(|item| ((table, message(item)), everyone)));
+                notified.extend(
+                    handed_over
+                        .iter()
+                        .map(|item| ((table, message(item)), everyone)),
+                );
             }
             if members.is_empty() {
                 continue;
@@ -218,8 +280,10 @@ impl Verb for Replaying {
             } else {
                 replay::put_back(tx, table, &replays, self.options.restore_priority).await?
             };
-            let members: Vec<&Item> =
-                members.into_iter().filter(|item| went_in.contains(&message(item))).collect();
+            let members: Vec<&Item> = members
+                .into_iter()
+                .filter(|item| went_in.contains(&message(item)))
+                .collect();
             if !members.is_empty() {
                 let owners = self.follow_up(tx, table, &members, &mut related).await?;
                 notified.extend(went_in.into_iter().map(|id| ((table, id), owners)));
@@ -229,12 +293,20 @@ impl Verb for Replaying {
         let mut replayed = Vec::with_capacity(items.len());
         for (ordinal, item) in items {
             let known = item.facts.as_ref();
-            let key = known
-                .and_then(|known| known.facts.table.zip(Some(known.facts.choice.chosen.letter.source_id)));
+            let key = known.and_then(|known| {
+                known
+                    .facts
+                    .table
+                    .zip(Some(known.facts.choice.chosen.letter.source_id))
+            });
             outcomes.push(match (known, key.and_then(|key| notified.get(&key))) {
                 (Some(known), Some(notified)) => {
                     replayed.push((*ordinal, known, outcomes.len()));
-                    done(item, format!("{}; {}", item.effect, notified.phrase()), Value::Null)
+                    done(
+                        item,
+                        format!("{}; {}", item.effect, notified.phrase()),
+                        Value::Null,
+                    )
                 }
                 _ => moved(item),
             });
@@ -244,7 +316,11 @@ impl Verb for Replaying {
             let mut left = recovery::left(tx, &letters).await?;
             for (_, known, index) in replayed {
                 let handed_over = known.facts.handed_over;
-                let status = if handed_over { RecoveryStatus::PENDING } else { RecoveryStatus::RECOVERING };
+                let status = if handed_over {
+                    RecoveryStatus::PENDING
+                } else {
+                    RecoveryStatus::RECOVERING
+                };
                 outcomes[index].code = handed_over.then(|| HANDED_OVER.to_owned());
                 let after = &mut outcomes[index].after;
                 *after = related.after(known);
@@ -258,7 +334,11 @@ impl Verb for Replaying {
                 outcomes[index].after = related.after(known);
             }
             let of = |&(ordinal, known, index): &(i32, &Item, usize)| {
-                (ordinal, known.facts.choice.chosen.letter.dead_letter_id, &outcomes[index])
+                (
+                    ordinal,
+                    known.facts.choice.chosen.letter.dead_letter_id,
+                    &outcomes[index],
+                )
             };
             let done: Vec<(i32, Uuid, &Outcome)> = portion.iter().map(of).collect();
             if records_at_once {
@@ -268,7 +348,9 @@ impl Verb for Replaying {
             replay::settle(tx, &letters).await?;
             if records_at_once && tx.chunk().is_some() {
                 // A bulk run never shows these values, and they are already recorded.
-                portion.iter().for_each(|&(.., index)| outcomes[index].after = Value::Null);
+                portion
+                    .iter()
+                    .for_each(|&(.., index)| outcomes[index].after = Value::Null);
             }
         }
         Ok(outcomes)
@@ -287,7 +369,10 @@ struct RelatedRows {
 impl RelatedRows {
     fn after(&self, item: &Item) -> Value {
         let mut after = item.after(&self.superseded);
-        if let Some(observed) = self.observed.get(&item.facts.choice.chosen.letter.source_id) {
+        if let Some(observed) = self
+            .observed
+            .get(&item.facts.choice.chosen.letter.source_id)
+        {
             after["observations"] = observed.recorded();
         }
         after
@@ -295,7 +380,12 @@ impl RelatedRows {
 }
 
 impl Replaying {
-    async fn recover(&self, tx: &mut AuditedTx<'_>, table: WorkTable, replays: &[Replayed]) -> Result<()> {
+    async fn recover(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        replays: &[Replayed],
+    ) -> Result<()> {
         let partitions = match self.partitions.get() {
             Some(known) => known,
             None => recovery::partitions(tx).await?,
@@ -314,10 +404,13 @@ impl Replaying {
         related: &mut RelatedRows,
     ) -> Result<Notified> {
         // If the service's own function puts the messages back, it also updates their observation counts.
-        let counts = !tx.capabilities().recovery().follows_message || self.options.reset_observations;
+        let counts =
+            !tx.capabilities().recovery().follows_message || self.options.reset_observations;
         if table == WorkTable::Inbox && counts {
             let messages: Vec<Uuid> = members.iter().map(|item| message(item)).collect();
-            related.observed.extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
+            related
+                .observed
+                .extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
         }
         let (mut given_up, mut replayed) = (Vec::new(), Vec::new());
         for choice in members.iter().map(|item| &item.facts.choice) {
@@ -326,7 +419,9 @@ impl Replaying {
                 replayed.push(choice.chosen.letter.dead_letter_id);
             }
         }
-        related.superseded.extend(replay::supersede(tx, &given_up, &replayed).await?);
+        related
+            .superseded
+            .extend(replay::supersede(tx, &given_up, &replayed).await?);
         let streams: Vec<Option<Uuid>> = members.iter().map(|item| item.facts.stream_id).collect();
         notify::work(tx, table, &streams).await
     }
@@ -340,7 +435,9 @@ pub(super) fn replayed(item: &Item) -> Replayed {
         message_id: letter.source_id,
         placed_at: item.facts.place.at(),
         position: item.facts.position,
-        image: details.before.map(|before| (before.operation_id, before.ordinal)),
+        image: details
+            .before
+            .map(|before| (before.operation_id, before.ordinal)),
         inferred: item.inferred(),
     }
 }

@@ -22,7 +22,11 @@ use crate::store::record::bulk::Operation;
 use crate::store::record::undo::undone_operation;
 
 pub fn items(count: u64) -> String {
-    if count == 1 { "1 item".to_owned() } else { format!("{count} items") }
+    if count == 1 {
+        "1 item".to_owned()
+    } else {
+        format!("{count} items")
+    }
 }
 
 /// Checks that the operation has ended and can be undone, and returns the method.
@@ -37,7 +41,10 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
                 items(found.tally().matched())
             ),
         )
-        .hint(format!("run {} to resume it", command!("operation resume {id}")))
+        .hint(format!(
+            "run {} to resume it",
+            command!("operation resume {id}")
+        ))
         .hint(format!(
             "or cancel it with {}, then undo its changes with {}",
             command!("operation cancel {id}"),
@@ -45,10 +52,14 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
         )));
     }
     let action = found.action().ok_or_else(|| {
-        Error::new(ExitStatus::Schema, format!("this version of whizbang can't undo '{}'", found.action))
-            .hint("use the version that made the change")
+        Error::new(
+            ExitStatus::Schema,
+            format!("this version of whizbang can't undo '{}'", found.action),
+        )
+        .hint("use the version that made the change")
     })?;
-    let method = UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
+    let method =
+        UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
     Ok((method, action))
 }
 
@@ -61,11 +72,16 @@ struct UndoOptions {
 
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
 pub fn undoing(parameters: &Value) -> Result<Undoing> {
-    let UndoOptions { operation, undoes, max_attempts } = recorded::options(parameters)?;
+    let UndoOptions {
+        operation,
+        undoes,
+        max_attempts,
+    } = recorded::options(parameters)?;
     let action = undoes.parse().ok();
     let options = action.and_then(|action| Options::new(operation, action));
-    let options = options
-        .ok_or_else(|| Error::schema("this version of whizbang can't tell what the plan should undo"))?;
+    let options = options.ok_or_else(|| {
+        Error::schema("this version of whizbang can't tell what the plan should undo")
+    })?;
     Ok(Undoing::new(Options {
         reset_attempts: was_given(parameters, cap::RESET),
         max_attempts: max_attempts.unwrap_or(options.max_attempts),
@@ -94,14 +110,21 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
     let (why, instead) = match action {
         Action::Purge => (
             "there is a separate command for restoring dead letters",
-            format!("run {} to restore them from the audit log", command!("dlq restore {id}")),
+            format!(
+                "run {} to restore them from the audit log",
+                command!("dlq restore {id}")
+            ),
         ),
-        Action::Erase => {
-            ("no copy was kept", format!("{} shows what was erased", command!("audit show {id}")))
-        }
+        Action::Erase => (
+            "no copy was kept",
+            format!("{} shows what was erased", command!("audit show {id}")),
+        ),
         Action::Restore => (
             "only a purge can remove the finished dead letters it restored",
-            format!("delete them again with {}", command!("dlq purge --older-than ..")),
+            format!(
+                "delete them again with {}",
+                command!("dlq purge --older-than ..")
+            ),
         ),
         Action::Undo => (
             "it is an undo operation",
@@ -127,15 +150,24 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
         ),
         Action::Look => (
             "it changed nothing",
-            format!("{} shows which messages were viewed", command!("audit show {id}")),
+            format!(
+                "{} shows which messages were viewed",
+                command!("audit show {id}")
+            ),
         ),
         Action::Prune => (
             "the saved rows were deleted, but the audit log still lists each change and its messages",
-            format!("{} shows what was done, by whom and why", command!("audit list")),
+            format!(
+                "{} shows what was done, by whom and why",
+                command!("audit list")
+            ),
         ),
         Action::Runbook => (
             "each step is a separate change",
-            format!("list them with {}, then undo them in reverse order", command!("audit list")),
+            format!(
+                "list them with {}, then undo them in reverse order",
+                command!("audit list")
+            ),
         ),
         Action::Acknowledge => {
             let name = parameters["check"].as_str().unwrap_or("NAME");
@@ -154,7 +186,11 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
         ),
     };
     let name = action.name();
-    Error::new(ExitStatus::Conflict, format!("'{name}' can't be undone: {why}")).hint(instead)
+    Error::new(
+        ExitStatus::Conflict,
+        format!("'{name}' can't be undone: {why}"),
+    )
+    .hint(instead)
 }
 
 /// How an action is undone.

@@ -42,11 +42,19 @@ pub struct Item {
 }
 
 /// Reads the recorded items, and compares their rows with what the operation left.
-pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {
+pub async fn find(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    options: Options,
+) -> Result<Vec<Planned<Item>>> {
     let by_message = options.method.by_message();
     let mut named: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
     for done in undo::done(tx, options.operation, ids, by_message).await? {
-        let id = if by_message { Some(done.message_id) } else { done.dead_letter_id };
+        let id = if by_message {
+            Some(done.message_id)
+        } else {
+            done.dead_letter_id
+        };
         if let Some(id) = id {
             named.entry(id).or_default().push(done);
         }
@@ -57,7 +65,11 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
         let items = named.get_mut(id).filter(|items| !items.is_empty());
         chosen.push(items.map(|items| {
             let next = items.iter().position(|item| !item.undone).unwrap_or(0);
-            if items.len() > 1 { items.remove(next) } else { items[next].clone() }
+            if items.len() > 1 {
+                items.remove(next)
+            } else {
+                items[next].clone()
+            }
         }));
     }
     let mut questions = Drift::questions(tx, chosen.iter().flatten(), options);
@@ -99,29 +111,43 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
 /// The streams from which undoing `action` withdraws a message that was going to run.
 fn withdrawn_from<'a>(items: impl Iterator<Item = &'a DoneItem>, action: Action) -> BTreeSet<Uuid> {
     match action {
-        Action::Replay | Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
-            items.filter_map(|item| item.stream_id).collect()
-        }
+        Action::Replay
+        | Action::Unhold
+        | Action::RetryByService
+        | Action::Sweep
+        | Action::ReleaseCohort => items.filter_map(|item| item.stream_id).collect(),
         _ => BTreeSet::new(),
     }
 }
 
-pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {
+pub async fn plan(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    options: Options,
+) -> Result<Vec<Planned<Item>>> {
     let done = undo::ask_done(options.operation, ids, options.method.by_message());
-    tx.foresee(vec![done, service_settings::ask_inbox_retention(tx)]).await;
+    tx.foresee(vec![done, service_settings::ask_inbox_retention(tx)])
+        .await;
     let mut planned = find(tx, ids, options).await?;
     let retention = service_settings::stuck_inbox_retention(tx).await?;
     let young = tx.now().saturating_sub(retention / 2);
     for item in &mut planned {
-        if item.objections.iter().any(|objection| objection.code == "pruned") {
+        if item
+            .objections
+            .iter()
+            .any(|objection| objection.code == "pruned")
+        {
             continue;
         }
-        if let Some((row, table)) =
-            item.facts.as_ref().and_then(|item| Some((item.done.row.clone()?, item.table)))
+        if let Some((row, table)) = item
+            .facts
+            .as_ref()
+            .and_then(|item| Some((item.done.row.clone()?, item.table)))
         {
             if row.parked() {
                 item.warnings.extend(
-                    cap::fate_while_parked(&row, tx.capabilities()).filter(|_| !options.reset_attempts),
+                    cap::fate_while_parked(&row, tx.capabilities())
+                        .filter(|_| !options.reset_attempts),
                 );
             }
             if options.method == UndoMethod::PutBack {
@@ -131,7 +157,16 @@ pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
                 if let Some(facts) = &mut item.facts {
                     facts.placed_at = Some(placed_at);
                 }
-                warn_of_fate(item, WorkRow { created_at: placed_at, ..row }, options, retention, tx.now());
+                warn_of_fate(
+                    item,
+                    WorkRow {
+                        created_at: placed_at,
+                        ..row
+                    },
+                    options,
+                    retention,
+                    tx.now(),
+                );
             } else {
                 warn_of_fate(item, row, options, retention, tx.now());
             }
@@ -145,14 +180,28 @@ pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
 }
 
 /// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged stream.
-async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options: Options) -> Result<()> {
+async fn check_rerun(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<Item>],
+    options: Options,
+) -> Result<()> {
     // A note changes nothing about whether its message runs, and neither does a change to a dead letter that was due.
-    let revives = matches!(options.action, Action::Promote | Action::Hold | Action::GiveUp | Action::Edit);
-    let route = if options.method == UndoMethod::PutBack { Route::InPlace } else { Route::Recovery };
+    let revives = matches!(
+        options.action,
+        Action::Promote | Action::Hold | Action::GiveUp | Action::Edit
+    );
+    let route = if options.method == UndoMethod::PutBack {
+        Route::InPlace
+    } else {
+        Route::Recovery
+    };
     let letter = |item: &Planned<Item>| {
         let facts = item.facts.as_ref()?;
         let runs = revives && (route == Route::InPlace || facts.due);
-        facts.done.dead_letter_id.filter(|_| runs && facts.letter_here && item.objections.is_empty())
+        facts
+            .done
+            .dead_letter_id
+            .filter(|_| runs && facts.letter_here && item.objections.is_empty())
     };
     let letters: Vec<Option<Uuid>> = planned.iter().map(letter).collect();
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
@@ -163,7 +212,8 @@ async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options
         tx.foresee(questions).await;
     }
     // Other undos only hand a dead letter back to the service, in the state in which the service had it.
-    let requeue = (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
+    let requeue =
+        (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
     let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
@@ -188,16 +238,28 @@ async fn warn_of_what_stays(
 ) -> Result<()> {
     let of = |table: WorkTable| -> Vec<i32> {
         let items = planned.iter().filter_map(|item| item.facts.as_ref());
-        items.filter(|item| item.table == table && item.row_here).map(|item| item.done.ordinal).collect()
+        items
+            .filter(|item| item.table == table && item.row_here)
+            .map(|item| item.done.ordinal)
+            .collect()
     };
     let (outbox, projections) = (of(WorkTable::Outbox), of(WorkTable::Perspective));
     let added = undo::events_added(tx, operation, &outbox).await?;
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
     for item in planned {
-        if item.facts.as_ref().is_some_and(|item| rewinds.contains(&item.done.ordinal)) {
-            item.warnings.push("the projection will still rewind to this event".to_owned());
+        if item
+            .facts
+            .as_ref()
+            .is_some_and(|item| rewinds.contains(&item.done.ordinal))
+        {
+            item.warnings
+                .push("the projection will still rewind to this event".to_owned());
         }
-        if item.facts.as_ref().is_some_and(|item| added.contains(&item.done.ordinal)) {
+        if item
+            .facts
+            .as_ref()
+            .is_some_and(|item| added.contains(&item.done.ordinal))
+        {
             item.warnings.push(
                 "the event that the service stored when it requeued the message stays in the event store"
                     .to_owned(),
@@ -220,10 +282,15 @@ impl Drift {
         items: impl Iterator<Item = &'d DoneItem> + Clone,
         options: Options,
     ) -> Vec<Statement> {
-        let rows = WorkTable::ALL.into_iter().filter(|_| options.method.has_row()).map(Some);
+        let rows = WorkTable::ALL
+            .into_iter()
+            .filter(|_| options.method.has_row())
+            .map(Some);
         let letters = (options.method != UndoMethod::Row).then_some(None);
         let ask = |table: Option<WorkTable>| {
-            let of_table = items.clone().filter(|done| table.is_none() || done.work_table == table);
+            let of_table = items
+                .clone()
+                .filter(|done| table.is_none() || done.work_table == table);
             let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
             (!ordinals.is_empty()).then(|| compared::ask(tx, table, options.operation, &ordinals))
         };
@@ -235,12 +302,17 @@ impl Drift {
         items: impl Iterator<Item = &DoneItem> + Clone,
         options: Options,
     ) -> Result<Self> {
-        let mut drift = Self { rows: BTreeMap::new(), letters: BTreeMap::new() };
+        let mut drift = Self {
+            rows: BTreeMap::new(),
+            letters: BTreeMap::new(),
+        };
         if options.method.has_row() {
             for table in WorkTable::ALL {
                 let of_table = items.clone().filter(|done| done.work_table == Some(table));
                 let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
-                drift.rows.extend(compared::rows(tx, table, options.operation, &ordinals).await?);
+                drift
+                    .rows
+                    .extend(compared::rows(tx, table, options.operation, &ordinals).await?);
             }
         }
         if options.method != UndoMethod::Row {
@@ -251,12 +323,21 @@ impl Drift {
         Ok(drift)
     }
 
-    fn judge(&self, named: Uuid, done: DoneItem, table: WorkTable, options: Options) -> Planned<Item> {
+    fn judge(
+        &self,
+        named: Uuid,
+        done: DoneItem,
+        table: WorkTable,
+        options: Options,
+    ) -> Planned<Item> {
         let row = self.rows.get(&done.ordinal);
         let letter = self.letters.get(&done.ordinal);
         let letter_here = letter.is_some_and(|letter| letter.here);
         let objection = if done.undone {
-            Some(Objection::new("already-undone", "it has already been undone"))
+            Some(Objection::new(
+                "already-undone",
+                "it has already been undone",
+            ))
         } else {
             moved_on(&done, table, row, letter, options)
         };
@@ -269,7 +350,11 @@ impl Drift {
                 stream_id: done.stream_id,
             }),
             objections: objection.into_iter().collect(),
-            warnings: done.side_effects.iter().filter_map(side_effects::not_undone).collect(),
+            warnings: done
+                .side_effects
+                .iter()
+                .filter_map(side_effects::not_undone)
+                .collect(),
             effect: effect(&done, table, letter_here, options),
             facts: Some(Item {
                 due: letter.is_some_and(|letter| letter.due),
@@ -293,8 +378,12 @@ fn moved_on(
 ) -> Option<Objection> {
     let moved = |what: String| Some(Objection::new("moved-on", what));
     let differs = |what: &str, changed: &RowDifference| {
-        (!changed.columns.is_empty())
-            .then(|| format!("{what} has changed since then (different {})", changed.columns.join(", ")))
+        (!changed.columns.is_empty()).then(|| {
+            format!(
+                "{what} has changed since then (different {})",
+                changed.columns.join(", ")
+            )
+        })
     };
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
@@ -305,7 +394,11 @@ fn moved_on(
     }
     if done.handed_over {
         let as_left = letter.is_some_and(|letter| letter.here && letter.columns.is_empty());
-        return if as_left { None } else { moved("the service has picked it up since then".to_owned()) };
+        return if as_left {
+            None
+        } else {
+            moved("the service has picked it up since then".to_owned())
+        };
     }
     let table = table.name();
     match (options.method, row) {
@@ -323,7 +416,9 @@ fn moved_on(
         _ => {}
     }
     match (options.method, letter) {
-        (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter)) if !letter.here => {
+        (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter))
+            if !letter.here =>
+        {
             moved("its dead letter no longer exists".to_owned())
         }
         (UndoMethod::Row, _) | (_, None) => None,
@@ -357,7 +452,9 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
             format!("{what}removed from the {table}; dead letter restored")
         }
         UndoMethod::TakeOut | UndoMethod::Unsend => {
-            format!("removed from the {table}; dead letter recreated because the service had deleted it")
+            format!(
+                "removed from the {table}; dead letter recreated because the service had deleted it"
+            )
         }
         UndoMethod::Letter => format!("dead letter restored to its state before the {action}"),
         UndoMethod::Remove => "dead letter removed".to_owned(),
@@ -374,7 +471,10 @@ fn warn_of_fate(
     retention: std::time::Duration,
     now: Instant,
 ) {
-    let after = item.facts.as_ref().and_then(|item| item.done.scheduled_after);
+    let after = item
+        .facts
+        .as_ref()
+        .and_then(|item| item.done.scheduled_after);
     let due = row.scheduled_for;
     // Warn about the next claim only if the undo brings it forward. It does not if the row will wait at least as long
     // as it does now, or gets its lease back.
@@ -385,13 +485,15 @@ fn warn_of_fate(
     };
     let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
     if sooner {
-        item.warnings.extend(work::at_most_once(&row).map(|objection| objection.message));
+        item.warnings
+            .extend(work::at_most_once(&row).map(|objection| objection.message));
         if !options.reset_attempts && row.is_at_cap(options.max_attempts) {
             item.warnings.push(cap::fate(&row, options.max_attempts));
         }
     }
     if !leased {
-        item.warnings.extend(retention::fate(&row, due, retention, now, None));
+        item.warnings
+            .extend(retention::fate(&row, due, retention, now, None));
     }
 }
 
@@ -406,7 +508,12 @@ async fn object_to_second_run(
 ) -> Result<()> {
     let relevant_codes: &[&str] = match action {
         Action::Promote => &["ran-since"],
-        _ => &["already-back", "other-incarnation", "ran-since", "at-most-once"],
+        _ => &[
+            "already-back",
+            "other-incarnation",
+            "ran-since",
+            "at-most-once",
+        ],
     };
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
     if ids.is_empty() {
@@ -415,12 +522,19 @@ async fn object_to_second_run(
     let mut found = disposition::find(tx, &ids, false).await?;
     tx.foresee(dead_letters::ask_history(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
-    let mut objections: BTreeMap<Uuid, Vec<Objection>> =
-        found.into_iter().map(|item| (item.named, item.objections)).collect();
+    let mut objections: BTreeMap<Uuid, Vec<Objection>> = found
+        .into_iter()
+        .map(|item| (item.named, item.objections))
+        .collect();
     for (item, letter) in planned.iter_mut().zip(letters) {
-        let found = letter.and_then(|letter| objections.remove(&letter)).unwrap_or_default();
-        item.objections
-            .extend(found.into_iter().filter(|objection| relevant_codes.contains(&objection.code)));
+        let found = letter
+            .and_then(|letter| objections.remove(&letter))
+            .unwrap_or_default();
+        item.objections.extend(
+            found
+                .into_iter()
+                .filter(|objection| relevant_codes.contains(&objection.code)),
+        );
     }
     Ok(())
 }

@@ -44,24 +44,38 @@ impl Undoing {
         items: &[(i32, &Item)],
         changes: &mut UndoResults,
     ) -> Result<()> {
-        let Options { operation, reset_attempts, .. } = self.options;
+        let Options {
+            operation,
+            reset_attempts,
+            ..
+        } = self.options;
         let ordinals: Vec<i32> = items.iter().map(|(_, item)| item.done.ordinal).collect();
         self.record_before(tx, table, items).await?;
         match self.options.method {
             UndoMethod::Row => {
-                let rows: Vec<(i32, Uuid)> =
-                    items.iter().map(|(_, item)| (item.done.ordinal, item.done.message_id)).collect();
-                let restored = undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
-                let restored = rows.into_iter().filter(|(_, message)| restored.contains(message));
+                let rows: Vec<(i32, Uuid)> = items
+                    .iter()
+                    .map(|(_, item)| (item.done.ordinal, item.done.message_id))
+                    .collect();
+                let restored =
+                    undo::restore_rows(tx, table, operation, &rows, reset_attempts).await?;
+                let restored = rows
+                    .into_iter()
+                    .filter(|(_, message)| restored.contains(message));
                 changes.done.extend(restored.map(|(ordinal, _)| ordinal));
             }
             UndoMethod::PutBack => {
                 let promoted: Vec<Promoted> = items
                     .iter()
-                    .filter_map(|(_, item)| Some((item.done.ordinal, item.done.message_id, item.placed_at?)))
+                    .filter_map(|(_, item)| {
+                        Some((item.done.ordinal, item.done.message_id, item.placed_at?))
+                    })
                     .collect();
-                let went_in = undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
-                let went_in = promoted.into_iter().filter(|(_, message, _)| went_in.contains(message));
+                let went_in =
+                    undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
+                let went_in = promoted
+                    .into_iter()
+                    .filter(|(_, message, _)| went_in.contains(message));
                 changes.done.extend(went_in.map(|(ordinal, ..)| ordinal));
             }
             UndoMethod::TakeOut | UndoMethod::Unsend => {
@@ -72,10 +86,14 @@ impl Undoing {
                 changes.done.extend(taken);
             }
             UndoMethod::Letter => {
-                changes.done.extend(undo::restore_decisions(tx, operation, &ordinals).await?);
+                changes
+                    .done
+                    .extend(undo::restore_decisions(tx, operation, &ordinals).await?);
             }
             UndoMethod::Remove => {
-                changes.done.extend(undo::remove_imported(tx, operation, &ordinals).await?);
+                changes
+                    .done
+                    .extend(undo::remove_imported(tx, operation, &ordinals).await?);
             }
         }
         let claimable: Vec<Option<Uuid>> = items
@@ -86,7 +104,9 @@ impl Undoing {
             .map(|row| row.stream_id)
             .collect();
         if !claimable.is_empty() {
-            changes.notified.insert(table, notify::work(tx, table, &claimable).await?);
+            changes
+                .notified
+                .insert(table, notify::work(tx, table, &claimable).await?);
         }
         Ok(())
     }
@@ -100,8 +120,9 @@ impl Undoing {
     ) -> Result<()> {
         let by_rows = self.options.method == UndoMethod::Row || self.options.method.takes_out();
         // A message that was handed to the service has no work row yet.
-        let (rows, letters): (Vec<_>, Vec<_>) =
-            items.iter().partition(|(_, item)| by_rows && !item.done.handed_over);
+        let (rows, letters): (Vec<_>, Vec<_>) = items
+            .iter()
+            .partition(|(_, item)| by_rows && !item.done.handed_over);
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
             let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.done.row_id).collect();
@@ -113,27 +134,41 @@ impl Undoing {
         let letters: Vec<(i32, Uuid, String)> = letters
             .iter()
             .filter_map(|(ordinal, item)| {
-                Some((*ordinal, item.done.dead_letter_id?, item.done.source_table.clone()))
+                Some((
+                    *ordinal,
+                    item.done.dead_letter_id?,
+                    item.done.source_table.clone(),
+                ))
             })
             .collect();
         images::of_dead_letters(tx, &letters).await
     }
 
     fn outcome(&self, item: &Planned<Item>, changes: &UndoResults) -> Outcome {
-        let Some(facts) = &item.facts else { return moved(item) };
+        let Some(facts) = &item.facts else {
+            return moved(item);
+        };
         if !changes.done.contains(&facts.done.ordinal) {
             return moved(item);
         }
         let row = facts.done.row.as_ref();
         let mut after = json!({"undoes": self.options.action.name(), "table": facts.table.name()});
         if let Some(row) = row {
-            let attempts = if self.options.reset_attempts { 0 } else { row.attempts };
+            let attempts = if self.options.reset_attempts {
+                0
+            } else {
+                row.attempts
+            };
             after["scheduled_for"] = json!(row.scheduled_for);
             after["attempts"] = json!(attempts);
             after["placed_at"] = json!(facts.placed_at);
         }
         if self.options.method.takes_out() {
-            after["dead_letter"] = json!(if facts.letter_here { "restored" } else { "made anew" });
+            after["dead_letter"] = json!(if facts.letter_here {
+                "restored"
+            } else {
+                "made anew"
+            });
         }
         let notified = changes.notified.get(&facts.table).filter(|_| row.is_some());
         done(item, with_notified(&item.effect, notified), after)
@@ -149,11 +184,19 @@ impl Verb for Undoing {
 
     fn overrides(&self) -> Vec<&'static str> {
         let reset = self.options.reset_attempts.then_some(cap::RESET);
-        reset.into_iter().chain(self.options.rerun.given()).collect()
+        reset
+            .into_iter()
+            .chain(self.options.rerun.given())
+            .collect()
     }
 
     fn parameters(&self) -> Value {
-        let Options { operation, action, max_attempts, .. } = self.options;
+        let Options {
+            operation,
+            action,
+            max_attempts,
+            ..
+        } = self.options;
         json!(super::UndoOptions {
             operation,
             undoes: action.name().to_owned(),
@@ -166,37 +209,67 @@ impl Verb for Undoing {
     }
 
     fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
-        let Some(facts) = &item.facts else { return Vec::new() };
+        let Some(facts) = &item.facts else {
+            return Vec::new();
+        };
         let row = facts.row_here.then_some(facts.done.row_id);
-        row.into_iter().chain(facts.done.dead_letter_id.filter(|_| facts.letter_here)).collect()
+        row.into_iter()
+            .chain(facts.done.dead_letter_id.filter(|_| facts.letter_here))
+            .collect()
     }
 
-    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], on_locked: OnLocked) -> Result<Locks> {
+    async fn lock(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+        on_locked: OnLocked,
+    ) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
             // A bulk change locks the rows that the record names, without checking that they still exist.
-            let Options { operation, method, .. } = self.options;
+            let Options {
+                operation, method, ..
+            } = self.options;
             let done = record::undo::done(tx, operation, ids, method.by_message()).await?;
-            let rows = done.iter().filter(|_| method.has_row() && method != UndoMethod::PutBack);
-            let rows: Vec<_> = rows.filter_map(|done| Some((done.work_table?, done.row_id))).collect();
+            let rows = done
+                .iter()
+                .filter(|_| method.has_row() && method != UndoMethod::PutBack);
+            let rows: Vec<_> = rows
+                .filter_map(|done| Some((done.work_table?, done.row_id)))
+                .collect();
             // If a message is in two tables, only `find` can tell whether a row that we failed to lock is busy or gone.
             let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
             if distinct.len() == rows.len() {
                 let letters = done.iter().filter(|_| method != UndoMethod::Row);
                 let letters: Vec<Uuid> = letters.filter_map(|done| done.dead_letter_id).collect();
-                return lock(tx, &rows, &letters, false).await.map(Locks::without_lookup);
+                return lock(tx, &rows, &letters, false)
+                    .await
+                    .map(Locks::without_lookup);
             }
         }
         let found = find(tx, ids, self.options).await?;
         // Rows that no longer exist need no lock.
         let items = || found.iter().filter_map(|item| item.facts.as_ref());
-        let rows = items().filter(|item| item.row_here).map(|item| (item.table, item.done.row_id));
-        let letters = items().filter(|item| item.letter_here).filter_map(|item| item.done.dead_letter_id);
-        let locked =
-            lock(tx, &rows.collect::<Vec<_>>(), &letters.collect::<Vec<_>>(), ids.len() == 1).await?;
+        let rows = items()
+            .filter(|item| item.row_here)
+            .map(|item| (item.table, item.done.row_id));
+        let letters = items()
+            .filter(|item| item.letter_here)
+            .filter_map(|item| item.done.dead_letter_id);
+        let locked = lock(
+            tx,
+            &rows.collect::<Vec<_>>(),
+            &letters.collect::<Vec<_>>(),
+            ids.len() == 1,
+        )
+        .await?;
         Ok(Locks::new(locked, found))
     }
 
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Item>)],
+    ) -> Result<Vec<Outcome>> {
         let mut changes = UndoResults::default();
         for table in WorkTable::ALL {
             let of_table: Vec<(i32, &Item)> = items
@@ -208,14 +281,18 @@ impl Verb for Undoing {
                 self.change(tx, table, &of_table, &mut changes).await?;
             }
         }
-        let due = |(_, item): &(i32, &Planned<Item>)| item.facts.as_ref().is_some_and(|facts| facts.due);
+        let due =
+            |(_, item): &(i32, &Planned<Item>)| item.facts.as_ref().is_some_and(|facts| facts.due);
         if matches!(self.options.method, UndoMethod::Letter | UndoMethod::Unsend)
             && self.options.action != Action::Note
             && items.iter().any(due)
         {
             notify::everyone(tx, notify::DEAD_LETTER).await?;
         }
-        Ok(items.iter().map(|(_, item)| self.outcome(item, &changes)).collect())
+        Ok(items
+            .iter()
+            .map(|(_, item)| self.outcome(item, &changes))
+            .collect())
     }
 }
 
@@ -228,7 +305,11 @@ async fn lock(
 ) -> Result<BTreeSet<Uuid>> {
     let (mut locked, mut left) = (BTreeSet::new(), BTreeSet::new());
     for table in WorkTable::ALL {
-        let ids: Vec<Uuid> = rows.iter().filter(|(of, _)| *of == table).map(|(_, id)| *id).collect();
+        let ids: Vec<Uuid> = rows
+            .iter()
+            .filter(|(of, _)| *of == table)
+            .map(|(_, id)| *id)
+            .collect();
         let now = work_rows::lock(tx, table, &ids, wait).await?;
         left.extend(ids.into_iter().filter(|id| !now.contains(id)));
         locked.extend(now);

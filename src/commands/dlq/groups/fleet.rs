@@ -35,7 +35,11 @@ impl ByError {
             // An error that is rare in each service may be the most frequent of the fleet, so `--limit` is applied
             // after merging.
             let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
-            filter.messages.local_times().iter().for_each(|note| context.console.note(note));
+            filter
+                .messages
+                .local_times()
+                .iter()
+                .for_each(|note| context.console.note(note));
             depth::warn(context);
             Ok(homes)
         });
@@ -44,17 +48,29 @@ impl ByError {
         for answer in answers {
             for (service, (found, work)) in answer.value {
                 for line in lines(found.groups, work, found.group_count, short).0 {
-                    let share = Share { profile: answer.profile.clone(), service: service.clone(), line };
-                    by_signature.entry(share.line.signature).or_default().push(share);
+                    let share = Share {
+                        profile: answer.profile.clone(),
+                        service: service.clone(),
+                        line,
+                    };
+                    by_signature
+                        .entry(share.line.signature)
+                        .or_default()
+                        .push(share);
                 }
             }
         }
         let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
         groups.sort_by_key(|group| Reverse(group.count()));
-        let (all, total) = (groups.len(), groups.iter().map(FleetGroup::count).sum::<i64>());
+        let (all, total) = (
+            groups.len(),
+            groups.iter().map(FleetGroup::count).sum::<i64>(),
+        );
         groups.truncate(self.groups.limit as usize);
-        let summary =
-            Summary::from_iter([("groups".to_owned(), json!(all)), ("total".to_owned(), json!(total))]);
+        let summary = Summary::from_iter([
+            ("groups".to_owned(), json!(all)),
+            ("total".to_owned(), json!(total)),
+        ]);
         fleet.emit(&KIND, &groups, summary)?;
         if groups.len() < all {
             fleet.console.mention_more_groups(all - groups.len());
@@ -62,8 +78,14 @@ impl ByError {
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
             let typed = self.filter.typed(&["--signature"]);
             let steps = [
-                ("list the first group", command!("dlq list{typed} --signature {signature}")),
-                ("preview a replay", command!("replay{typed} --signature {signature} --dry-run")),
+                (
+                    "list the first group",
+                    command!("dlq list{typed} --signature {signature}"),
+                ),
+                (
+                    "preview a replay",
+                    command!("replay{typed} --signature {signature} --dry-run"),
+                ),
             ];
             next_steps::print(fleet.console, &steps);
         }
@@ -82,7 +104,9 @@ impl FleetGroup {
     }
 
     fn letters(&self) -> impl Iterator<Item = &Group> {
-        self.shares.iter().filter_map(|share| share.line.letters.as_ref())
+        self.shares
+            .iter()
+            .filter_map(|share| share.line.letters.as_ref())
     }
 
     fn count(&self) -> i64 {
@@ -91,12 +115,20 @@ impl FleetGroup {
 
     /// `orders 12, payments 3`. The schema is named if the profile alone is ambiguous.
     fn spread(&self) -> String {
-        let describe =
-            |share: &Share| match self.shares.iter().filter(|other| other.profile == share.profile).count() {
-                1 => format!("{} {}", share.profile, share.count()),
-                _ => format!("{}/{} {}", share.profile, share.service, share.count()),
-            };
-        self.shares.iter().map(describe).collect::<Vec<_>>().join(", ")
+        let describe = |share: &Share| match self
+            .shares
+            .iter()
+            .filter(|other| other.profile == share.profile)
+            .count()
+        {
+            1 => format!("{} {}", share.profile, share.count()),
+            _ => format!("{}/{} {}", share.profile, share.service, share.count()),
+        };
+        self.shares
+            .iter()
+            .map(describe)
+            .collect::<Vec<_>>()
+            .join(", ")
     }
 }
 
@@ -109,10 +141,19 @@ impl Share {
 const SHARES: &[Field<Share>] = &[
     Column::new("profile", "database profile").shows(|share| share.profile.as_str().into()),
     Column::new("service", "service schema").shows(|share| share.service.as_str().into()),
-    Column::new("count", "number of dead letters with this error in the service")
-        .shows(|share| share.count().into()),
-    Column::new("sample_id", "ID of the newest dead letter")
-        .shows(|share| share.line.letters.as_ref().map(|group| group.sample_id).into()),
+    Column::new(
+        "count",
+        "number of dead letters with this error in the service",
+    )
+    .shows(|share| share.count().into()),
+    Column::new("sample_id", "ID of the newest dead letter").shows(|share| {
+        share
+            .line
+            .letters
+            .as_ref()
+            .map(|group| group.sample_id)
+            .into()
+    }),
 ];
 
 pub static KIND: Kind<FleetGroup> = Kind {
@@ -124,16 +165,38 @@ pub static KIND: Kind<FleetGroup> = Kind {
             "signature",
             "error signature, for use with `--signature`; null if there is no usable error text",
         )
-        .shows(|group| group.largest().signature.map(|signature| signature.to_string()).into()),
+        .shows(|group| {
+            group
+                .largest()
+                .signature
+                .map(|signature| signature.to_string())
+                .into()
+        }),
         Column::new("count", "number of dead letters that match the filter")
             .right()
             .shows(|group| group.count().into()),
         Column::new("needs_you", "number of dead letters that need a decision")
             .right()
-            .shows(|group| group.letters().map(|letters| letters.needs_decision).sum::<i64>().into()),
-        Column::new("work_rows", "number of failed work rows with this error (requires --work)")
-            .right()
-            .shows(|group| group.shares.iter().map(|share| share.line.work_rows).sum::<Option<i64>>().into()),
+            .shows(|group| {
+                group
+                    .letters()
+                    .map(|letters| letters.needs_decision)
+                    .sum::<i64>()
+                    .into()
+            }),
+        Column::new(
+            "work_rows",
+            "number of failed work rows with this error (requires --work)",
+        )
+        .right()
+        .shows(|group| {
+            group
+                .shares
+                .iter()
+                .map(|share| share.line.work_rows)
+                .sum::<Option<i64>>()
+                .into()
+        }),
         Column::new("first_seen", "when the first one was dead-lettered")
             .spare()
             .shows(|group| group.letters().map(|letters| letters.oldest).min().into()),
@@ -143,17 +206,27 @@ pub static KIND: Kind<FleetGroup> = Kind {
             .drawn()
             .whole()
             .shows(|group| group.spread().into()),
-        Column::new("error", "error type and message, with IDs and numbers removed")
-            .whole()
-            .shows(|group| error_text(group.largest()).into()),
-        Column::nested("services", "affected services, highest count first", &SHARES)
-            .wide()
-            .shows(|group| Rows::of(SHARES, &group.shares).into()),
+        Column::new(
+            "error",
+            "error type and message, with IDs and numbers removed",
+        )
+        .whole()
+        .shows(|group| error_text(group.largest()).into()),
+        Column::nested(
+            "services",
+            "affected services, highest count first",
+            &SHARES,
+        )
+        .wide()
+        .shows(|group| Rows::of(SHARES, &group.shares).into()),
     ],
     id: "signature",
     shape: Shape::List,
     summary: &[
-        ("groups", "total number of groups, including those not shown"),
+        (
+            "groups",
+            "total number of groups, including those not shown",
+        ),
         ("total", "total number of dead letters in all groups"),
         fleet::SUMMARY,
     ],

@@ -53,9 +53,13 @@ impl ByError {
         let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
         context.adopt_server_clock();
         let (mut groups, mut total, mut shown, mut rows) = (0, 0, 0, Vec::new());
-        let first = homes.iter().find(|(_, (found, _))| !found.groups.is_empty());
+        let first = homes
+            .iter()
+            .find(|(_, (found, _))| !found.groups.is_empty());
         let steps = match first.filter(|_| for_people) {
-            Some((home, (found, _))) => choices::of(context, home, &self.filter, &found.groups).await,
+            Some((home, (found, _))) => {
+                choices::of(context, home, &self.filter, &found.groups).await
+            }
             None => Vec::new(),
         };
         let each = homes.values().flat_map(|(found, _)| &found.groups);
@@ -67,22 +71,33 @@ impl ByError {
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
             rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
         }
-        let summary =
-            Summary::from_iter([("groups".to_owned(), json!(groups)), ("total".to_owned(), json!(total))]);
+        let summary = Summary::from_iter([
+            ("groups".to_owned(), json!(groups)),
+            ("total".to_owned(), json!(total)),
+        ]);
         let status = context.emit(&KIND, &rows, &summary)?;
         if shown < groups {
             context.console.mention_more_groups(groups - shown);
         }
         if needs_decision > 0 && shown == groups {
-            context.console.note(&match needs_decision == total && context.store.left_out().is_empty() {
-                true => format!("{} a decision", counted(total, "dead letter needs", "dead letters need")),
+            context.console.note(&match needs_decision == total
+                && context.store.left_out().is_empty()
+            {
+                true => format!(
+                    "{} a decision",
+                    counted(total, "dead letter needs", "dead letters need")
+                ),
                 false => format!(
                     "{} a decision, out of {total}",
                     counted(needs_decision, "dead letter needs", "dead letters need")
                 ),
             });
         }
-        filter.messages.local_times().iter().for_each(|note| context.console.note(note));
+        filter
+            .messages
+            .local_times()
+            .iter()
+            .for_each(|note| context.console.note(note));
         next_steps::print(context.console, &steps);
         Ok(status)
     }
@@ -108,7 +123,10 @@ async fn fetch(
         .read_each(async |tx| {
             let home = tx.capabilities().dead_letter_home().to_owned();
             if !homes.contains_key(&home) {
-                let details = Details { verdicts, first_appearance: true };
+                let details = Details {
+                    verdicts,
+                    first_appearance: true,
+                };
                 let groups = dead_letter_groups::groups(tx, filter, limit, details).await?;
                 homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
             }
@@ -122,15 +140,29 @@ async fn fetch(
 }
 
 /// Counts the failed work rows that match the conditions which dead letters and work rows have in common.
-async fn add_failed(work: &mut FailedByError, tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
-    let tables: Vec<_> = filter.tables.iter().filter_map(|table| table.work_table()).collect();
+async fn add_failed(
+    work: &mut FailedByError,
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<()> {
+    let tables: Vec<_> = filter
+        .tables
+        .iter()
+        .filter_map(|table| table.work_table())
+        .collect();
     if tables.is_empty() && !filter.tables.is_empty() {
         return Ok(());
     }
     let messages = filter.messages.clone();
-    let rows = WorkFilter { messages, tables, ..WorkFilter::default() };
+    let rows = WorkFilter {
+        messages,
+        tables,
+        ..WorkFilter::default()
+    };
     poison::count(tx, &rows, poison::CountBy::Error, |counted| {
-        let failed = work.entry(counted.error.as_deref().and_then(signature)).or_default();
+        let failed = work
+            .entry(counted.error.as_deref().and_then(signature))
+            .or_default();
         failed.count += counted.count;
         failed.error = failed.error.take().or(counted.error);
     })
@@ -138,14 +170,21 @@ async fn add_failed(work: &mut FailedByError, tx: &mut ReadTx<'_>, filter: &Dead
 }
 
 /// Returns the rows of one service and its total number of groups. Errors that only work rows have come last.
-fn lines(groups: Vec<Group>, work: Option<FailedByError>, all: i64, short: bool) -> (Vec<ErrorLine>, i64) {
+fn lines(
+    groups: Vec<Group>,
+    work: Option<FailedByError>,
+    all: i64,
+    short: bool,
+) -> (Vec<ErrorLine>, i64) {
     let counted = work.is_some();
     let mut work = work.unwrap_or_default();
     let complete = i64::try_from(groups.len()).is_ok_and(|count| count == all);
     let mut lines: Vec<ErrorLine> = groups
         .into_iter()
         .map(|group| {
-            let failed = work.remove(&group.signature).map_or(0, |failed| failed.count);
+            let failed = work
+                .remove(&group.signature)
+                .map_or(0, |failed| failed.count);
             ErrorLine {
                 signature: group.signature,
                 error: group.error.clone(),
@@ -188,8 +227,16 @@ const ERROR_WIDTH: usize = 160;
 
 /// The normalized error. Tables cut it at the end, because its beginning is what tells errors apart.
 fn error_text(line: &ErrorLine) -> Option<String> {
-    let text = line.error.as_deref().map(normalized).filter(|text| !text.is_empty())?;
-    Some(if line.short { truncate_width(short_error(&text), ERROR_WIDTH).into_owned() } else { text })
+    let text = line
+        .error
+        .as_deref()
+        .map(normalized)
+        .filter(|text| !text.is_empty())?;
+    Some(if line.short {
+        truncate_width(short_error(&text), ERROR_WIDTH).into_owned()
+    } else {
+        text
+    })
 }
 
 /// `quarantine`, or `quarantine 12, retry 2`.
@@ -197,8 +244,10 @@ fn verdicts(group: &Group) -> String {
     match group.verdicts[..] {
         [(verdict, _)] => verdict.to_string(),
         ref several => {
-            let each: Vec<String> =
-                several.iter().map(|(verdict, count)| format!("{verdict} {count}")).collect();
+            let each: Vec<String> = several
+                .iter()
+                .map(|(verdict, count)| format!("{verdict} {count}"))
+                .collect();
             each.join(", ")
         }
     }

@@ -111,7 +111,10 @@ impl Board {
             Target::Change(id) => Some(id),
             _ => None,
         });
-        Chosen { last_change, ..self.page().chosen() }
+        Chosen {
+            last_change,
+            ..self.page().chosen()
+        }
     }
 
     /// The commands that were run from this screen, oldest first.
@@ -126,23 +129,39 @@ impl Board {
     /// Adds an entry to the log. `undone` is the change that it has reverted, if any.
     pub fn record(&mut self, entry: Row, undone: Option<Uuid>) {
         if self.log().is_empty() {
-            let heading =
-                Row { id: "log".to_owned(), text: "Commands run this session".to_owned(), ..Row::default() };
-            self.first.sections.push(Section { expanded: true, ..Section::new(Band::Log, heading) });
+            let heading = Row {
+                id: "log".to_owned(),
+                text: "Commands run this session".to_owned(),
+                ..Row::default()
+            };
+            self.first.sections.push(Section {
+                expanded: true,
+                ..Section::new(Band::Log, heading)
+            });
         }
-        let Some(log) = self.first.sections.last_mut() else { return };
-        for row in log.rows.iter_mut().filter(|row| undone.is_some_and(|id| row.target == Target::Change(id)))
+        let Some(log) = self.first.sections.last_mut() else {
+            return;
+        };
+        for row in log
+            .rows
+            .iter_mut()
+            .filter(|row| undone.is_some_and(|id| row.target == Target::Change(id)))
         {
             row.target = Target::Nothing;
         }
         self.notice = Some(entry.text.clone());
-        log.rows.push(Row { id: log.rows.len().to_string(), ..entry });
+        log.rows.push(Row {
+            id: log.rows.len().to_string(),
+            ..entry
+        });
     }
 
     /// Makes all lists and details be read again.
     pub fn expire(&mut self) {
         let pages = std::iter::once(&mut self.first).chain(&mut self.opened);
-        pages.flat_map(|page| &mut page.sections).for_each(|section| section.is_current = false);
+        pages
+            .flat_map(|page| &mut page.sections)
+            .for_each(|section| section.is_current = false);
     }
 
     pub fn press(&mut self, key: KeyEvent) -> Action {
@@ -159,8 +178,12 @@ impl Board {
                 self.mode = Mode::List;
             }
             (Mode::Help, _) | (Mode::Filter, KeyCode::Enter) => self.mode = Mode::List,
-            (Mode::Command | Mode::Reason(_) | Mode::Details(_), KeyCode::Esc) => self.mode = Mode::List,
-            (Mode::Command, KeyCode::Enter) => return self.start(self.input.value().to_owned().as_str()),
+            (Mode::Command | Mode::Reason(_) | Mode::Details(_), KeyCode::Esc) => {
+                self.mode = Mode::List
+            }
+            (Mode::Command, KeyCode::Enter) => {
+                return self.start(self.input.value().to_owned().as_str());
+            }
             (Mode::Reason(words), KeyCode::Enter) => return self.give_reason(words),
             (Mode::Filter, _) => {
                 self.input.handle_event(&Event::Key(key));
@@ -170,7 +193,9 @@ impl Board {
             (Mode::Command | Mode::Reason(_), _) => drop(self.input.handle_event(&Event::Key(key))),
             (Mode::Details(_), KeyCode::Tab) => self.mode = Mode::List,
             // Ctrl-D and the like must not be taken for their letters.
-            _ if key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
+            _ if key
+                .modifiers
+                .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
             (mode @ (Mode::List | Mode::Details(_)), code) => match (mode, movement(code)) {
                 (Mode::Details(top), Some(lines)) => {
                     let top = top.min(self.hidden_details).saturating_add_signed(lines);
@@ -190,15 +215,20 @@ impl Board {
             KeyCode::Enter | KeyCode::Right | KeyCode::Char('l') => {
                 match page.selection().and_then(|line| Page::of(line.row())) {
                     Some(opened) => self.opened.push(opened),
-                    None if page.selection().is_some_and(|line| line.row.is_none()) => page.toggle_expanded(),
+                    None if page.selection().is_some_and(|line| line.row.is_none()) => {
+                        page.toggle_expanded()
+                    }
                     None => self.mode = Mode::Details(0),
                 }
             }
             KeyCode::Esc if !page.marked().is_empty() => page.clear_marks(),
             KeyCode::Esc if !page.filter().is_empty() => page.set_filter(""),
-            KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => drop(self.opened.pop()),
+            KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => {
+                drop(self.opened.pop())
+            }
             KeyCode::Char(' ') if !page.toggle_mark() => {
-                self.notice = Some("Only messages, dead letters and error groups can be marked.".to_owned());
+                self.notice =
+                    Some("Only messages, dead letters and error groups can be marked.".to_owned());
             }
             KeyCode::Tab => self.mode = Mode::Details(0),
             KeyCode::Char('/') => {
@@ -225,7 +255,11 @@ impl Board {
             None if self.page().selection().is_some_and(|line| line.row().gone) => {
                 self.refuse("This row is no longer listed.")
             }
-            None if self.page().selection().is_some_and(|line| line.section.is_loading()) => {
+            None if self
+                .page()
+                .selection()
+                .is_some_and(|line| line.section.is_loading()) =>
+            {
                 self.refuse("This list is still loading.")
             }
             None => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
@@ -234,20 +268,34 @@ impl Board {
 
     /// Runs a command line, or first asks for its reason.
     fn start(&mut self, line: &str) -> Action {
-        let Some(mut words) = shlex::split(line) else { return self.refuse("Missing closing quote.") };
-        if words.first().is_some_and(|word| NAMES.contains(&word.as_str())) {
+        let Some(mut words) = shlex::split(line) else {
+            return self.refuse("Missing closing quote.");
+        };
+        if words
+            .first()
+            .is_some_and(|word| NAMES.contains(&word.as_str()))
+        {
             words.remove(0);
         }
         self.mode = Mode::List;
         let Some(command) = catalog::find(&words.join(" ")) else {
-            return self
-                .refuse(&format!("Unknown command `{}`. Run `help all` to list commands.", words.join(" ")));
+            return self.refuse(&format!(
+                "Unknown command `{}`. Run `help all` to list commands.",
+                words.join(" ")
+            ));
         };
         if self.read_only && !is_read_only(line) {
             return self.refuse("This screen is read-only.");
         }
-        let has = |flag: &str| words.iter().any(|word| word.split('=').next() == Some(flag));
-        if (command.effect == Effect::Changes || has("--ack")) && !has("--reason") && !has("--dry-run") {
+        let has = |flag: &str| {
+            words
+                .iter()
+                .any(|word| word.split('=').next() == Some(flag))
+        };
+        if (command.effect == Effect::Changes || has("--ack"))
+            && !has("--reason")
+            && !has("--dry-run")
+        {
             (self.input, self.mode) = (Input::default(), Mode::Reason(words));
             return Action::Nothing;
         }
@@ -263,7 +311,10 @@ impl Board {
             return self.refuse("Enter a reason for this change, for the audit log.");
         }
         self.mode = Mode::List;
-        let end_of_flags = words.iter().position(|word| word == "--").unwrap_or(words.len());
+        let end_of_flags = words
+            .iter()
+            .position(|word| word == "--")
+            .unwrap_or(words.len());
         words.insert(end_of_flags, format!("--reason={}", self.reason));
         Action::Run(words)
     }
@@ -291,7 +342,11 @@ fn movement(key: KeyCode) -> Option<isize> {
 /// arguments.
 pub fn is_read_only(line: &str) -> bool {
     let words = shlex::split(line).unwrap_or_default();
-    let words: Vec<&str> = words.iter().map(String::as_str).skip_while(|word| NAMES.contains(word)).collect();
+    let words: Vec<&str> = words
+        .iter()
+        .map(String::as_str)
+        .skip_while(|word| NAMES.contains(word))
+        .collect();
     catalog::find(&words.join(" "))
         .is_some_and(|command| command.effect == Effect::Reads || command.path == "help")
 }

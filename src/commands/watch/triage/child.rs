@@ -27,15 +27,25 @@ pub struct Launcher {
 impl Launcher {
     pub fn of(context: &Context<'_>) -> Self {
         let no_color = context.globals.output.no_color.then(|| "1".to_owned());
-        let own = [(DISCARD_TYPEAHEAD, Some("1".to_owned())), ("NO_COLOR", no_color)];
-        Self { environment: child_process::environment(context, own) }
+        let own = [
+            (DISCARD_TYPEAHEAD, Some("1".to_owned())),
+            ("NO_COLOR", no_color),
+        ];
+        Self {
+            environment: child_process::environment(context, own),
+        }
     }
 
     /// Returns the exit code, or `None` if a signal ended the command.
     pub async fn run(&self, words: &[String]) -> Result<Option<i32>> {
-        let failed = |error| Error::new(ExitStatus::Failed, "could not run the command").because(error);
+        let failed =
+            |error| Error::new(ExitStatus::Failed, "could not run the command").because(error);
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
-        command.arg0(program()).args(words).env_clear().envs(self.environment.iter().cloned());
+        command
+            .arg0(program())
+            .args(words)
+            .env_clear()
+            .envs(self.environment.iter().cloned());
         let mut child = ChildGuard(command.spawn().map_err(failed)?);
         Ok(child.0.wait().await.map_err(failed)?.code())
     }
@@ -60,7 +70,9 @@ impl Finished {
     pub fn entry(&self, operations: &[Operation]) -> (Row, Option<Uuid>) {
         let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
         // A repair also records an operation for holding the saga's messages.
-        let own = operations.iter().find(|one| name.strip_prefix("saga ") == Some(one.action.as_str()));
+        let own = operations
+            .iter()
+            .find(|one| name.strip_prefix("saga ") == Some(one.action.as_str()));
         let result = match (own.map_or(operations, std::slice::from_ref), self.exit) {
             ([], Some(0)) => "done".to_owned(),
             ([], Some(5)) => "not confirmed".to_owned(),
@@ -70,7 +82,10 @@ impl Finished {
             ([one], _) => one.state.replace('-', " "),
             (several, _) => {
                 let done: i64 = several.iter().map(|operation| operation.done).sum();
-                format!("{done} of {} succeeded", counted(several.len(), "operation", "operations"))
+                format!(
+                    "{done} of {} succeeded",
+                    counted(several.len(), "operation", "operations")
+                )
             }
         };
         let changed = match operations {
@@ -78,20 +93,26 @@ impl Finished {
             _ => None,
         };
         let can_be_undone = |one: &&Operation| one.action.parse().is_ok_and(Action::can_be_undone);
-        let undoable = changed.filter(can_be_undone).filter(|one| one.action != Action::Undo.name());
+        let undoable = changed
+            .filter(can_be_undone)
+            .filter(|one| one.action != Action::Undo.name());
         let undone = changed.and_then(|one| one.parameters["operation"].as_str()?.parse().ok());
         let records = own
             .map_or(operations, std::slice::from_ref)
             .iter()
             .map(|one| printed::Command::new(format!("audit show {}", one.operation_id)).line());
         let acknowledged = self.words.iter().skip_while(|word| *word != "--ack").nth(1);
-        let title = acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));
+        let title =
+            acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));
         let row = Row {
             text: format!("{title}: {result}"),
             at: Some(operations.first().map_or(self.since, |one| one.ran_at())),
             target: undoable.map_or(Target::Nothing, |one| Target::Change(one.operation_id)),
             details: Details::Text(
-                [format!("$ {}", shown(&self.words))].into_iter().chain(records).collect(),
+                [format!("$ {}", shown(&self.words))]
+                    .into_iter()
+                    .chain(records)
+                    .collect(),
             ),
             ..Row::default()
         };

@@ -28,7 +28,10 @@ const WIDE: u16 = 110;
 const CHARTED: usize = 16;
 
 const NAVIGATION: [(&str, &str); 8] = [
-    ("j k g G", "move down, up, to the top, to the bottom (or use the arrow keys)"),
+    (
+        "j k g G",
+        "move down, up, to the top, to the bottom (or use the arrow keys)",
+    ),
     ("Enter", "open a row, or expand a heading"),
     ("Esc", "clear the marks or the filter, or go back"),
     ("Space", "mark a row; on a heading, mark all its rows"),
@@ -46,7 +49,11 @@ pub fn preview(height: u16) -> usize {
 /// Returns how many lines of the details don't fit. `age` is the time since the last sample.
 pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     let area = frame.area();
-    let table = if area.height >= TALL { board.vitals.table.as_slice() } else { &[] };
+    let table = if area.height >= TALL {
+        board.vitals.table.as_slice()
+    } else {
+        &[]
+    };
     let footer = footer(board, usize::from(area.width));
     let height = |lines: usize| Constraint::Length(u16::try_from(lines).unwrap_or(u16::MAX));
     let [top, trouble, list, figures, details, bottom] = area.layout(&Layout::vertical([
@@ -59,7 +66,10 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     ]));
     frame.render_widget(header(board, age, top.width), top);
     if let Some(error) = &board.trouble {
-        frame.render_widget(plain(&format!("Refresh failed: {error}")).red().bold(), trouble);
+        frame.render_widget(
+            plain(&format!("Refresh failed: {error}")).red().bold(),
+            trouble,
+        );
     }
     let (explanation, hidden_details) = explanation(board, details);
     if board.mode == Mode::Help {
@@ -73,7 +83,10 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     frame.render_widget(Paragraph::new(footer), bottom);
     if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
         let (_, column) = typed(board, &prompt, usize::from(bottom.width));
-        frame.set_cursor_position((u16::try_from(column).unwrap_or_default(), bottom.bottom() - 1));
+        frame.set_cursor_position((
+            u16::try_from(column).unwrap_or_default(),
+            bottom.bottom() - 1,
+        ));
     }
     hidden_details
 }
@@ -88,18 +101,34 @@ fn left_and_right(left: &str, right: &str, width: u16) -> String {
     let (left, right) = (escape_terminal(left), escape_terminal(right));
     let room = usize::from(width).saturating_sub(right.width() + usize::from(!right.is_empty()));
     let left = truncate_width(&left, room);
-    format!("{left}{:1$}{right}", "", usize::from(width).saturating_sub(left.width() + right.width()))
+    format!(
+        "{left}{:1$}{right}",
+        "",
+        usize::from(width).saturating_sub(left.width() + right.width())
+    )
 }
 
 fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
-    let title = format!("{}{}", board.title, if board.read_only { ", read-only" } else { "" });
+    let title = format!(
+        "{}{}",
+        board.title,
+        if board.read_only { ", read-only" } else { "" }
+    );
     let age = match age.as_secs() {
         0 => "updated just now".to_owned(),
         seconds => format!("updated {} ago", coarse(Duration::from_secs(seconds))),
     };
     let both = format!("{}, {age}", board.vitals.instances);
-    let right = if title.width() + both.width() < usize::from(width) { both } else { age };
-    let style = if board.is_production { Style::new().red() } else { Style::new() };
+    let right = if title.width() + both.width() < usize::from(width) {
+        both
+    } else {
+        age
+    };
+    let style = if board.is_production {
+        Style::new().red()
+    } else {
+        Style::new()
+    };
     Text::styled(left_and_right(&title, &right, width), style.bold())
 }
 
@@ -108,10 +137,16 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
     let page = board.page();
     let lines = page.lines();
     let (mut texts, mut selected, mut band) = (Vec::new(), 0, None);
-    let has_problems =
-        page.sections.iter().any(|section| matches!(section.band, Band::Attention | Band::Opened));
+    let has_problems = page
+        .sections
+        .iter()
+        .any(|section| matches!(section.band, Band::Attention | Band::Opened));
     if !has_problems {
-        let text = if board.vitals.is_complete { "Nothing needs attention." } else { "No known problems." };
+        let text = if board.vitals.is_complete {
+            "Nothing needs attention."
+        } else {
+            "No known problems."
+        };
         texts.push(plain(text).green());
     }
     if lines.is_empty() && !page.filter().is_empty() {
@@ -126,11 +161,22 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
             selected = texts.len();
         }
         let folded = page.count(line.section) + 1
-            - lines.iter().filter(|other| std::ptr::eq(other.section, line.section)).count();
-        texts.push(row(*line, is_selected, folded, board.vitals.now, area.width));
+            - lines
+                .iter()
+                .filter(|other| std::ptr::eq(other.section, line.section))
+                .count();
+        texts.push(row(
+            *line,
+            is_selected,
+            folded,
+            board.vitals.now,
+            area.width,
+        ));
     }
     let height = usize::from(area.height);
-    let top = selected.saturating_sub(height / 2).min(texts.len().saturating_sub(height));
+    let top = selected
+        .saturating_sub(height / 2)
+        .min(texts.len().saturating_sub(height));
     let below = texts.len().saturating_sub(top + height);
     let mut texts: Vec<Text<'_>> = texts.into_iter().skip(top).take(height).collect();
     if let (Some(last), true) = (texts.last_mut(), below > 0 && height > 2) {
@@ -152,34 +198,56 @@ fn title(band: Band) -> Option<Text<'static>> {
 }
 
 /// `folded` is the number of rows of the section that are not shown.
-fn row(line: Line<'_>, is_selected: bool, folded: usize, now: Instant, width: u16) -> Text<'static> {
+fn row(
+    line: Line<'_>,
+    is_selected: bool,
+    folded: usize,
+    now: Instant,
+    width: u16,
+) -> Text<'static> {
     let (row, section) = (line.row(), line.section);
     let indent = match (line.row, row.marked) {
         (None, _) => "",
         (Some(_), true) => "* ",
         (Some(_), false) => "  ",
     };
-    let left = format!("{} {indent}{}", if is_selected { '>' } else { ' ' }, row.text);
-    let age = row.at.and_then(|at| now.since(at)).map(|age| format!("{:>7}", coarse(age)));
+    let left = format!(
+        "{} {indent}{}",
+        if is_selected { '>' } else { ' ' },
+        row.text
+    );
+    let age = row
+        .at
+        .and_then(|at| now.since(at))
+        .map(|age| format!("{:>7}", coarse(age)));
     let right = match line.row {
         _ if row.gone => "no longer listed".to_owned(),
         None if section.is_loading() => "loading…".to_owned(),
         None if folded > 0 => format!("Enter shows {folded} more"),
         _ => {
             let extra = Some(row.extra.clone()).filter(|_| width >= WIDE);
-            let parts =
-                [extra, Some(row.facts.clone()), age].into_iter().flatten().filter(|part| !part.is_empty());
+            let parts = [extra, Some(row.facts.clone()), age]
+                .into_iter()
+                .flatten()
+                .filter(|part| !part.is_empty());
             parts.collect::<Vec<_>>().join("  ")
         }
     };
     let style = match (line.row, section.band) {
         _ if row.gone => Style::new().dim(),
-        (None, Band::Attention) => Style::new().fg(if section.critical { Color::Red } else { Color::Yellow }),
+        (None, Band::Attention) => Style::new().fg(if section.critical {
+            Color::Red
+        } else {
+            Color::Yellow
+        }),
         (None, Band::Opened) => Style::new().bold(),
         (_, Band::Automatic) => Style::new().dim(),
         _ => Style::new(),
     };
-    Text::styled(left_and_right(&left, &right, width), if is_selected { style.reversed() } else { style })
+    Text::styled(
+        left_and_right(&left, &right, width),
+        if is_selected { style.reversed() } else { style },
+    )
 }
 
 fn trend(board: &Board) -> Text<'static> {
@@ -187,21 +255,42 @@ fn trend(board: &Board) -> Text<'static> {
     // Each bar is the peak of a group of samples, so that the charts cover the whole history.
     let peaks = |values: Vec<i64>| -> Vec<i64> {
         let groups = values.rchunks(values.len().div_ceil(CHARTED).max(1)).rev();
-        groups.map(|group| group.iter().copied().max().unwrap_or_default()).collect()
+        groups
+            .map(|group| group.iter().copied().max().unwrap_or_default())
+            .collect()
     };
     let chart = |label: &str, values: Vec<i64>, unit: &str| {
         let latest = *values.last()?;
-        Some(format!("{label} {latest}{unit} {}", sparkline(&peaks(values))))
+        Some(format!(
+            "{label} {latest}{unit} {}",
+            sparkline(&peaks(values))
+        ))
     };
-    let backlog = chart("Backlog", trend.iter().map(|(backlog, _)| *backlog).collect(), "");
-    let failures = chart("New dead letters", trend.iter().filter_map(|(_, rate)| *rate).collect(), "/min");
-    plain(&backlog.into_iter().chain(failures).collect::<Vec<_>>().join("   "))
+    let backlog = chart(
+        "Backlog",
+        trend.iter().map(|(backlog, _)| *backlog).collect(),
+        "",
+    );
+    let failures = chart(
+        "New dead letters",
+        trend.iter().filter_map(|(_, rate)| *rate).collect(),
+        "/min",
+    );
+    plain(
+        &backlog
+            .into_iter()
+            .chain(failures)
+            .collect::<Vec<_>>()
+            .join("   "),
+    )
 }
 
 /// The details of the selected row, and how many of their lines don't fit.
 fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
     let page = board.page();
-    let Some(row) = page.selection().map(Line::row) else { return Default::default() };
+    let Some(row) = page.selection().map(Line::row) else {
+        return Default::default();
+    };
     let lines = match (&row.details, &board.report) {
         _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
         (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
@@ -210,12 +299,19 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
     };
     let escaped: Vec<_> = lines.iter().map(|line| escape_terminal(line)).collect();
     // Unlike `wrap`, this also splits long commands and ids, which would otherwise be cut off.
-    let wrapping = textwrap::Options::new(width.into()).word_splitter(textwrap::WordSplitter::NoHyphenation);
-    let lines: Vec<_> = escaped.iter().flat_map(|line| textwrap::wrap(line, &wrapping)).collect();
+    let wrapping =
+        textwrap::Options::new(width.into()).word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let lines: Vec<_> = escaped
+        .iter()
+        .flat_map(|line| textwrap::wrap(line, &wrapping))
+        .collect();
     // The border takes one line.
     let hidden = (lines.len() + 1).saturating_sub(height.into());
-    let title =
-        row.details.command().map(|command| format!("─ {} {command} ", program())).unwrap_or_default();
+    let title = row
+        .details
+        .command()
+        .map(|command| format!("─ {} {command} ", program()))
+        .unwrap_or_default();
     let (top, style) = match board.mode {
         Mode::Details(top) => (top.min(hidden), Style::new().bold()),
         _ => (0, Style::new().dim()),
@@ -225,24 +321,42 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         Mode::Details(_) => Some(" j/k scroll, Tab go back "),
         _ => (hidden > 0).then_some(" Tab for more "),
     };
-    let block = Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style));
+    let block = Block::new()
+        .borders(Borders::TOP)
+        .border_style(style)
+        .title(Span::styled(title, style));
     let block = block.title(Text::styled(hint.unwrap_or_default(), style).right_aligned());
-    let shown: Vec<Text<'_>> = lines.into_iter().skip(top).map(|line| Text::raw(line.into_owned())).collect();
+    let shown: Vec<Text<'_>> = lines
+        .into_iter()
+        .skip(top)
+        .map(|line| Text::raw(line.into_owned()))
+        .collect();
     (Paragraph::new(shown).block(block), hidden)
 }
 
 /// Says what the keys do on a heading, where they act on all of its rows.
 fn choices(board: &Board, page: &Page) -> Vec<String> {
     let chosen = page.chosen();
-    let lines = chosen.offers().map(|(key, offer)| format!("{key}  {}", offer.description()));
+    let lines = chosen
+        .offers()
+        .map(|(key, offer)| format!("{key}  {}", offer.description()));
     let scope = (chosen.targets.len() > 1 && chosen.offers().any(|(key, _)| !"au".contains(key)))
         .then(|| "Select a row below, or act on all of them:".to_owned());
-    if chosen.is_heading && !board.read_only { scope.into_iter().chain(lines).collect() } else { Vec::new() }
+    if chosen.is_heading && !board.read_only {
+        scope.into_iter().chain(lines).collect()
+    } else {
+        Vec::new()
+    }
 }
 
 fn help() -> Vec<Text<'static>> {
-    let commands = BINDINGS.iter().map(|binding| (binding.key.to_string(), binding.help));
-    let keys = NAVIGATION.iter().map(|(key, what)| ((*key).to_owned(), *what)).chain(commands);
+    let commands = BINDINGS
+        .iter()
+        .map(|binding| (binding.key.to_string(), binding.help));
+    let keys = NAVIGATION
+        .iter()
+        .map(|(key, what)| ((*key).to_owned(), *what))
+        .chain(commands);
     let keys = keys.map(|(key, what)| Text::from(vec![format!("{key:>8}  ").bold(), what.into()]));
     let safety = "Each key runs the regular command, with a preview and a confirmation prompt.";
     keys.chain([Text::default(), plain(safety)]).collect()
@@ -260,7 +374,9 @@ fn prompt(board: &Board) -> Option<String> {
 
 /// The line with the prompt and the visible part of the input, and the column of the cursor.
 fn typed(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
-    let hidden = board.input.visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
+    let hidden = board
+        .input
+        .visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
     let visible: String = board.input.value().chars().skip(hidden).collect();
     (
         plain(&format!("{prompt}{visible}")),
@@ -269,36 +385,62 @@ fn typed(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
 }
 
 fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
-    let notice = board.notice.iter().flat_map(|notice| wrap(notice, width)).take(2);
+    let notice = board
+        .notice
+        .iter()
+        .flat_map(|notice| wrap(notice, width))
+        .take(2);
     let mut lines: Vec<Text<'_>> = notice.map(|line| plain(&line).yellow().bold()).collect();
     if let Mode::Reason(words) = &board.mode {
         if words.iter().any(|word| word == "--ack") {
-            lines.push(plain("This acknowledges every row under the heading. It doesn't fix them.").yellow());
+            lines.push(
+                plain("This acknowledges every row under the heading. It doesn't fix them.")
+                    .yellow(),
+            );
         }
         let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-        lines.push(plain(&truncate_width(&format!("$ {} {}", program(), words.join(" ")), width)).bold());
+        lines.push(
+            plain(&truncate_width(
+                &format!("$ {} {}", program(), words.join(" ")),
+                width,
+            ))
+            .bold(),
+        );
     }
     if let Some(prompt) = prompt(board) {
         lines.push(typed(board, &prompt, width).0);
         return lines;
     }
     let (page, chosen) = (board.page(), board.chosen());
-    let offers = chosen.offers().filter(|(_, offer)| !board.read_only || is_read_only(&offer.command));
-    let mut keys: Vec<(String, String)> =
-        offers.map(|(key, offer)| (key.to_string(), offer.label.to_owned())).collect();
+    let offers = chosen
+        .offers()
+        .filter(|(_, offer)| !board.read_only || is_read_only(&offer.command));
+    let mut keys: Vec<(String, String)> = offers
+        .map(|(key, offer)| (key.to_string(), offer.label.to_owned()))
+        .collect();
     let back = match (page.marked().len(), page.filter()) {
         (0, "") => (!board.opened.is_empty()).then(|| "back".to_owned()),
         (0, filter) => Some(format!("clear /{filter}")),
         (marked, _) => Some(format!("unmark {marked}")),
     };
     keys.extend(back.map(|what| ("Esc".to_owned(), what)));
-    let opens = page.selection().is_some_and(|line| line.row().opens.is_some()).then_some(("Enter", "open"));
-    let general =
-        opens.into_iter().chain([("Tab", "details"), ("Space", "mark"), ("/", "filter"), (":", "command")]);
+    let opens = page
+        .selection()
+        .is_some_and(|line| line.row().opens.is_some())
+        .then_some(("Enter", "open"));
+    let general = opens.into_iter().chain([
+        ("Tab", "details"),
+        ("Space", "mark"),
+        ("/", "filter"),
+        (":", "command"),
+    ]);
     keys.extend(general.map(|(key, what)| (key.to_owned(), what.to_owned())));
-    let always = [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
+    let always =
+        [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
     let length = |keys: &[(String, String)]| {
-        keys.iter().map(|(key, what)| key.width() + what.width() + 3).sum::<usize>()
+        keys.iter()
+            .map(|(key, what)| key.width() + what.width() + 3)
+            .sum::<usize>()
     };
     while length(&keys) + length(&always) > width + 2 && keys.pop().is_some() {}
     let spans = keys

@@ -64,7 +64,10 @@ pub const BINDINGS: [Binding; 9] = [
                 (id, "running") => Some(offer("resume", format!("operation resume {id}"))),
                 _ => None,
             };
-            chosen.dead_letters("replay", "replay").or_else(|| chosen.messages("retry")).or_else(resume)
+            chosen
+                .dead_letters("replay", "replay")
+                .or_else(|| chosen.messages("retry"))
+                .or_else(resume)
         },
     },
     Binding {
@@ -79,7 +82,11 @@ pub const BINDINGS: [Binding; 9] = [
         help: "hold dead letters, or park messages",
         works_on: "dead letters and messages",
         remedy: Some("park"),
-        offer: |chosen| chosen.dead_letters("hold", "dlq hold").or_else(|| chosen.messages("park")),
+        offer: |chosen| {
+            chosen
+                .dead_letters("hold", "dlq hold")
+                .or_else(|| chosen.messages("park"))
+        },
     },
     Binding {
         key: 'x',
@@ -87,9 +94,14 @@ pub const BINDINGS: [Binding; 9] = [
         works_on: "dead letters and operations",
         remedy: None,
         offer: |chosen| {
-            let cancel =
-                || chosen.operation().map(|(id, _)| offer("cancel", format!("operation cancel {id}")));
-            chosen.dead_letters("give up", "dlq give-up").or_else(cancel)
+            let cancel = || {
+                chosen
+                    .operation()
+                    .map(|(id, _)| offer("cancel", format!("operation cancel {id}")))
+            };
+            chosen
+                .dead_letters("give up", "dlq give-up")
+                .or_else(cancel)
         },
     },
     Binding {
@@ -98,12 +110,18 @@ pub const BINDINGS: [Binding; 9] = [
         works_on: "configured sagas",
         remedy: None,
         offer: |chosen| match chosen.targets.first()? {
-            Target::Saga { name, compensation_failed: false, .. } if chosen.is_heading => {
-                Some(offer("reconcile", format!("reconcile {} --apply", quote(name))))
-            }
-            Target::Saga { name, id, .. } if !chosen.is_heading => {
-                Some(offer("compensate", format!("saga compensate {} --saga {}", quote(id), quote(name))))
-            }
+            Target::Saga {
+                name,
+                compensation_failed: false,
+                ..
+            } if chosen.is_heading => Some(offer(
+                "reconcile",
+                format!("reconcile {} --apply", quote(name)),
+            )),
+            Target::Saga { name, id, .. } if !chosen.is_heading => Some(offer(
+                "compensate",
+                format!("saga compensate {} --saga {}", quote(id), quote(name)),
+            )),
             _ => None,
         },
     },
@@ -122,7 +140,12 @@ pub const BINDINGS: [Binding; 9] = [
         help: "acknowledge a problem for 4 hours, unless it gets worse",
         works_on: "the problems that need attention",
         remedy: None,
-        offer: |chosen| Some(offer("acknowledge", format!("check --ack {} --until +4h", chosen.check?))),
+        offer: |chosen| {
+            Some(offer(
+                "acknowledge",
+                format!("check --ack {} --until +4h", chosen.check?),
+            ))
+        },
     },
     Binding {
         key: 'm',
@@ -142,7 +165,9 @@ pub const BINDINGS: [Binding; 9] = [
         works_on: "changes that you made on this screen",
         remedy: None,
         offer: |chosen| match (&chosen.targets[..], chosen.last_change) {
-            (&[&Target::Change(id)], _) | (_, Some(id)) => Some(offer("undo", format!("undo {id}"))),
+            (&[&Target::Change(id)], _) | (_, Some(id)) => {
+                Some(offer("undo", format!("undo {id}")))
+            }
             _ => None,
         },
     },
@@ -155,14 +180,22 @@ fn offer(label: &'static str, command: String) -> Offer {
 impl Chosen<'_> {
     /// The keys that are available, with their commands.
     pub fn offers(&self) -> impl Iterator<Item = (char, Offer)> {
-        BINDINGS.iter().filter_map(|binding| Some((binding.key, (binding.offer)(self)?)))
+        BINDINGS
+            .iter()
+            .filter_map(|binding| Some((binding.key, (binding.offer)(self)?)))
     }
 
     /// The command that `:` starts with.
     pub fn default_command(&self) -> String {
         match self.targets[..] {
-            [Target::Finding(id)] if !self.is_heading => format!("finding resolve {id} --evidence "),
-            _ => self.offers().next().map(|(_, offer)| offer.command + " ").unwrap_or_default(),
+            [Target::Finding(id)] if !self.is_heading => {
+                format!("finding resolve {id} --evidence ")
+            }
+            _ => self
+                .offers()
+                .next()
+                .map(|(_, offer)| offer.command + " ")
+                .unwrap_or_default(),
         }
     }
 
@@ -183,27 +216,54 @@ impl Chosen<'_> {
         let (ids, mut tables): (Vec<&str>, Vec<&str>) = messages.into_iter().unzip();
         tables.dedup();
         // An id can be in two tables. Without `--table`, the command refuses such an id.
-        let table = if let [table] = tables[..] { format!(" --table {table}") } else { String::new() };
+        let table = if let [table] = tables[..] {
+            format!(" --table {table}")
+        } else {
+            String::new()
+        };
         Some(offer(verb, format!("{verb} {}{table}", ids.join(" "))))
     }
 
     fn dead_letters(&self, label: &'static str, verb: &str) -> Option<Offer> {
-        let ids =
-            self.each(|target| if let Target::DeadLetter(id) = target { Some(id.as_str()) } else { None });
-        let groups = self.each(|target| if let Target::Group(group) = target { Some(group) } else { None });
+        let ids = self.each(|target| {
+            if let Target::DeadLetter(id) = target {
+                Some(id.as_str())
+            } else {
+                None
+            }
+        });
+        let groups = self.each(|target| {
+            if let Target::Group(group) = target {
+                Some(group)
+            } else {
+                None
+            }
+        });
         let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
         Some(offer(label, format!("{verb} {selection}")))
     }
 
     fn operation(&self) -> Option<(Uuid, &str)> {
-        if let [Target::Operation { id, state }] = self.targets[..] { Some((*id, state)) } else { None }
+        if let [Target::Operation { id, state }] = self.targets[..] {
+            Some((*id, state))
+        } else {
+            None
+        }
     }
 }
 
 /// The filter for exactly the dead letters that were counted in these groups.
 fn filter(groups: &[&Group]) -> Option<String> {
-    let Group { status, counted_at, .. } = groups.first()?;
-    let conditions: Vec<&str> = groups.iter().map(|group| group.condition.as_str()).collect();
+    let Group {
+        status, counted_at, ..
+    } = groups.first()?;
+    let conditions: Vec<&str> = groups
+        .iter()
+        .map(|group| group.condition.as_str())
+        .collect();
     let count: u64 = groups.iter().map(|group| group.count).sum();
-    Some(format!("--status {status} {} --older-than {counted_at} --expect {count}", conditions.join(" ")))
+    Some(format!(
+        "--status {status} {} --older-than {counted_at} --expect {count}",
+        conditions.join(" ")
+    ))
 }

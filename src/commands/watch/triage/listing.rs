@@ -70,12 +70,12 @@ impl Listing {
             Self::Streams { .. } => {
                 Some("message_id,table,message_type,perspective_name,cause,followers,since,error")
             }
-            Self::DeadLetters(_) => {
-                Some("dead_letter_id,table,message_type,perspective_name,error,dead_lettered_at,next")
-            }
-            Self::FailingMessages => {
-                Some("message_id,table,message_type,perspective_name,error,attempts,failures,created_at")
-            }
+            Self::DeadLetters(_) => Some(
+                "dead_letter_id,table,message_type,perspective_name,error,dead_lettered_at,next",
+            ),
+            Self::FailingMessages => Some(
+                "message_id,table,message_type,perspective_name,error,attempts,failures,created_at",
+            ),
             _ => None,
         }
     }
@@ -83,13 +83,17 @@ impl Listing {
     /// The command that counts the dead letters to replay after an outage, if this list offers that.
     pub fn transient_command(&self) -> Option<String> {
         let (status, condition) = TRANSIENT;
-        (*self == Self::Groups(NEEDS_DECISION)).then(|| format!("dlq groups --status {status} {condition}"))
+        (*self == Self::Groups(NEEDS_DECISION))
+            .then(|| format!("dlq groups --status {status} {condition}"))
     }
 
     /// `read_at` is the server's time of the report.
     pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<Row> {
         let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
-        let mut rows: Vec<Row> = data.iter().map(|row| self.row(Fields(row), read_at)).collect();
+        let mut rows: Vec<Row> = data
+            .iter()
+            .map(|row| self.row(Fields(row), read_at))
+            .collect();
         if report["page"]["next"].is_string()
             || report["summary"]["groups"].as_u64() > Some(data.len() as u64)
         {
@@ -111,10 +115,22 @@ impl Listing {
                 ..message(row)
             },
             Self::Stream(_) => {
-                let listed =
-                    if row.0["dead_letter_id"].is_string() { dead_letter(row) } else { message(row) };
-                let target = if row.text("state") == "done" { Target::Nothing } else { listed.target };
-                Row { facts: row.text("state").replace('-', " "), at: row.time("at"), target, ..listed }
+                let listed = if row.0["dead_letter_id"].is_string() {
+                    dead_letter(row)
+                } else {
+                    message(row)
+                };
+                let target = if row.text("state") == "done" {
+                    Target::Nothing
+                } else {
+                    listed.target
+                };
+                Row {
+                    facts: row.text("state").replace('-', " "),
+                    at: row.time("at"),
+                    target,
+                    ..listed
+                }
             }
             Self::Groups(status) => {
                 let signature = row.0["signature"].as_str().unwrap_or("none");
@@ -126,7 +142,12 @@ impl Listing {
                     extra: format!("{}  {signature}", row.text("verdict")),
                     at: row.time("last_seen"),
                     details: Details::Report(format!("dlq show {}", row.text("sample_id"))),
-                    ..group(Group { status, condition, count, counted_at: read_at })
+                    ..group(Group {
+                        status,
+                        condition,
+                        count,
+                        counted_at: read_at,
+                    })
                 }
             }
             Self::DeadLetters(_) => Row {
@@ -137,16 +158,23 @@ impl Listing {
             Self::FailingMessages => Row {
                 facts: format!(
                     "{} attempts",
-                    row.0["failures"].as_i64().or(row.0["attempts"].as_i64()).unwrap_or_default()
+                    row.0["failures"]
+                        .as_i64()
+                        .or(row.0["attempts"].as_i64())
+                        .unwrap_or_default()
                 ),
                 at: row.time("created_at"),
                 ..message(row)
             },
-            Self::FailedCompensations | Self::StuckSagas => saga(row, *self == Self::FailedCompensations),
-            // They have no repairs, so no key acts on them.
-            Self::LibrarySagas => {
-                Row { facts: row.text("progress").to_owned(), target: Target::Nothing, ..saga(row, false) }
+            Self::FailedCompensations | Self::StuckSagas => {
+                saga(row, *self == Self::FailedCompensations)
             }
+            // They have no repairs, so no key acts on them.
+            Self::LibrarySagas => Row {
+                facts: row.text("progress").to_owned(),
+                target: Target::Nothing,
+                ..saga(row, false)
+            },
             Self::Findings => Row {
                 id: row.text("finding_id").to_owned(),
                 text: format!("{}: {}", row.text("invariant"), row.text("key")),
@@ -162,36 +190,59 @@ impl Listing {
 
 /// The row for the report of [`Listing::transient_command`], unless that found nothing.
 pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
-    let count = report["summary"]["total"].as_u64().filter(|count| *count > 0)?;
+    let count = report["summary"]["total"]
+        .as_u64()
+        .filter(|count| *count > 0)?;
     let (status, condition) = TRANSIENT;
     let errors = report["data"].as_array().into_iter().flatten();
-    let errors =
-        errors.map(|row| format!("{:>4}  {}", row["count"], Fields(row).error().unwrap_or_default()));
+    let errors = errors.map(|row| {
+        format!(
+            "{:>4}  {}",
+            row["count"],
+            Fields(row).error().unwrap_or_default()
+        )
+    });
     let about = "These errors look transient, so a replay may succeed once the outage is over. The count \
                  includes dead letters that the service would retry later.";
     Some(Row {
         text: format!("After an outage: replay {count} with a transient error"),
         details: Details::Text([about.to_owned()].into_iter().chain(errors).collect()),
-        ..group(Group { status, condition: condition.to_owned(), count, counted_at: read_at })
+        ..group(Group {
+            status,
+            condition: condition.to_owned(),
+            count,
+            counted_at: read_at,
+        })
     })
 }
 
 /// A row that only informs.
 pub fn note(text: String) -> Row {
-    Row { id: "note".to_owned(), details: Details::Text(vec![text.clone()]), text, ..Row::default() }
+    Row {
+        id: "note".to_owned(),
+        details: Details::Text(vec![text.clone()]),
+        text,
+        ..Row::default()
+    }
 }
 
 fn group(group: Group) -> Row {
     Row {
         id: group.condition.clone(),
-        opens: Some(Listing::DeadLetters(format!("--status {} {}", group.status, group.condition))),
+        opens: Some(Listing::DeadLetters(format!(
+            "--status {} {}",
+            group.status, group.condition
+        ))),
         target: Target::Group(group),
         ..Row::default()
     }
 }
 
 fn message(row: Fields<'_>) -> Row {
-    let (id, table) = (row.text("message_id").to_owned(), row.text("table").to_owned());
+    let (id, table) = (
+        row.text("message_id").to_owned(),
+        row.text("table").to_owned(),
+    );
     Row {
         id: format!("{table} {id}"),
         text: row.summary(),
@@ -218,10 +269,16 @@ fn saga(row: Fields<'_>, compensation_failed: bool) -> Row {
     Row {
         id: format!("{name} {id}"),
         text: format!("{name} {}  {id}", row.text("state")),
-        facts: format!("{} {}", row.text("amount"), row.text("currency")).trim().to_owned(),
+        facts: format!("{} {}", row.text("amount"), row.text("currency"))
+            .trim()
+            .to_owned(),
         at: row.time("updated_at"),
         details: Details::Report(format!("saga show {} --saga {}", quote(&id), quote(&name))),
-        target: Target::Saga { name, id, compensation_failed },
+        target: Target::Saga {
+            name,
+            id,
+            compensation_failed,
+        },
         ..Row::default()
     }
 }
@@ -240,7 +297,11 @@ impl<'r> Fields<'r> {
     }
 
     fn name(self) -> &'r str {
-        short_type(self.0["perspective_name"].as_str().unwrap_or(self.text("message_type")))
+        short_type(
+            self.0["perspective_name"]
+                .as_str()
+                .unwrap_or(self.text("message_type")),
+        )
     }
 
     fn error(self) -> Option<&'r str> {
@@ -248,6 +309,9 @@ impl<'r> Fields<'r> {
     }
 
     fn summary(self) -> String {
-        self.error().map_or_else(|| self.name().to_owned(), |error| format!("{}: {error}", self.name()))
+        self.error().map_or_else(
+            || self.name().to_owned(),
+            |error| format!("{}: {error}", self.name()),
+        )
     }
 }

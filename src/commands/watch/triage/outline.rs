@@ -11,19 +11,40 @@ use crate::store::record::activity::OpenOperation;
 pub fn sections(sample: &Sample) -> Vec<Section> {
     let vitals = &sample.vitals;
     let mut sections: Vec<Section> = needs::needs(&vitals.findings).iter().map(problem).collect();
-    let notes = vitals.circumstances.iter().flat_map(|around| around.service_notes(&vitals.service));
+    let notes = vitals
+        .circumstances
+        .iter()
+        .flat_map(|around| around.service_notes(&vitals.service));
     for (index, note) in notes.enumerate() {
-        sections.push(Section::new(Band::Attention, heading(format!("note {index}"), note.clone(), [note])));
+        sections.push(Section::new(
+            Band::Attention,
+            heading(format!("note {index}"), note.clone(), [note]),
+        ));
     }
     sections.extend(needs::unknown(&vitals.findings).map(|finding| {
         let text = format!("{}: {}", finding.name, finding.message);
-        Section::new(Band::Unknown, heading(format!("unknown {}", finding.name), text.clone(), [text]))
+        Section::new(
+            Band::Unknown,
+            heading(format!("unknown {}", finding.name), text.clone(), [text]),
+        )
     }));
-    sections
-        .extend(sample.operations.iter().flatten().map(|one| Section::new(Band::InProgress, operation(one))));
+    sections.extend(
+        sample
+            .operations
+            .iter()
+            .flatten()
+            .map(|one| Section::new(Band::InProgress, operation(one))),
+    );
     for postponed in needs::postponed(vitals) {
-        let about = [postponed.text.clone(), format!("List them with {}.", postponed.command)];
-        let heading = heading(format!("postponed {}", postponed.command), postponed.text, about);
+        let about = [
+            postponed.text.clone(),
+            format!("List them with {}.", postponed.command),
+        ];
+        let heading = heading(
+            format!("postponed {}", postponed.command),
+            postponed.text,
+            about,
+        );
         let opens = match postponed.acknowledged {
             true => Listing::of_check(postponed.check),
             false => Some(Listing::Groups("held-by-operator")),
@@ -32,28 +53,61 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
     }
     sections.extend(needs::automatic(vitals).map(|text| {
         let heading = heading("automatic".to_owned(), text.clone(), [text]);
-        Section::new(Band::Automatic, Row { opens: Some(Listing::Streams { stuck: false }), ..heading })
+        Section::new(
+            Band::Automatic,
+            Row {
+                opens: Some(Listing::Streams { stuck: false }),
+                ..heading
+            },
+        )
     }));
     sections
 }
 
 fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) -> Row {
-    Row { id, text, details: Details::Text(about.into_iter().collect()), ..Row::default() }
+    Row {
+        id,
+        text,
+        details: Details::Text(about.into_iter().collect()),
+        ..Row::default()
+    }
 }
 
 fn problem(need: &needs::Need<'_>) -> Section {
-    let Finding { name, state, message, .. } = need.finding;
+    let Finding {
+        name,
+        state,
+        message,
+        ..
+    } = need.finding;
     let listing = Listing::of_check(name);
     // The check's message may count more than the heading does, such as dead letters that the service will retry.
-    let summary = if listing.is_some() { need.text } else { message };
-    let about = [Some(format!("{}: {summary}", state.name())), need.remedy.map(str::to_owned)];
-    let mut heading = heading((*name).to_owned(), need.text.to_owned(), about.into_iter().flatten());
+    let summary = if listing.is_some() {
+        need.text
+    } else {
+        message
+    };
+    let about = [
+        Some(format!("{}: {summary}", state.name())),
+        need.remedy.map(str::to_owned),
+    ];
+    let mut heading = heading(
+        (*name).to_owned(),
+        need.text.to_owned(),
+        about.into_iter().flatten(),
+    );
     match (&mut heading.details, need.command.words()) {
-        (_, words) if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") => {
+        (_, words)
+            if listing.is_none()
+                && need.remedy.is_none()
+                && words.starts_with("stream blocked") =>
+        {
             // A diagnosis would offer keys, but this heading has no message for them to act on.
             heading.details = Details::Report(words.to_owned());
         }
-        (Details::Text(about), _) => about.push(format!("On the command line, start with {}.", need.command)),
+        (Details::Text(about), _) => {
+            about.push(format!("On the command line, start with {}.", need.command))
+        }
         _ => {}
     }
     Section {
@@ -65,13 +119,24 @@ fn problem(need: &needs::Need<'_>) -> Section {
 }
 
 fn operation(one: &OpenOperation) -> Row {
-    let OpenOperation { operation_id: id, action, state, actor, matched, pending, .. } = one;
+    let OpenOperation {
+        operation_id: id,
+        action,
+        state,
+        actor,
+        matched,
+        pending,
+        ..
+    } = one;
     Row {
         id: id.to_string(),
         text: format!("{action} by {actor}: {}", state.replace('-', " ")),
         facts: format!("{} of {matched} done", matched - pending),
         at: Some(one.started_at),
-        target: Target::Operation { id: *id, state: state.clone() },
+        target: Target::Operation {
+            id: *id,
+            state: state.clone(),
+        },
         details: Details::Report(format!("operation show {id}")),
         ..Row::default()
     }

@@ -17,7 +17,10 @@ impl<'p> Line<'p> {
     }
 
     fn place(self) -> Place {
-        (self.section.heading.id.clone(), self.row.map(|row| row.id.clone()))
+        (
+            self.section.heading.id.clone(),
+            self.row.map(|row| row.id.clone()),
+        )
     }
 }
 
@@ -37,22 +40,35 @@ pub struct Page {
 impl Page {
     /// The page that Enter opens.
     pub fn of(row: &Row) -> Option<Self> {
-        let heading = Row { id: row.id.clone(), text: row.text.trim().to_owned(), ..Row::default() };
+        let heading = Row {
+            id: row.id.clone(),
+            text: row.text.trim().to_owned(),
+            ..Row::default()
+        };
         let section = Section {
             listing: Some(row.opens.clone()?),
             expanded: true,
             ..Section::new(Band::Opened, heading)
         };
-        Some(Self { sections: vec![section], ..Self::default() })
+        Some(Self {
+            sections: vec![section],
+            ..Self::default()
+        })
     }
 
     /// Takes new headings. Those that are already shown keep their order and their rows.
     pub fn update(&mut self, sections: Vec<Section>) {
-        let sampled = self.sections.iter_mut().filter(|known| known.band != Band::Log);
+        let sampled = self
+            .sections
+            .iter_mut()
+            .filter(|known| known.band != Band::Log);
         sampled.for_each(|known| known.heading.gone = true);
         let mut next = 0;
         for section in sections {
-            let Some(at) = self.sections.iter().position(|known| known.heading.id == section.heading.id)
+            let Some(at) = self
+                .sections
+                .iter()
+                .position(|known| known.heading.id == section.heading.id)
             else {
                 self.sections.insert(next, section);
                 next += 1;
@@ -64,7 +80,11 @@ impl Page {
             next = next.max(at + 1);
         }
         self.sections.sort_by_key(|section| section.band);
-        for section in self.sections.iter_mut().filter(|section| section.heading.gone) {
+        for section in self
+            .sections
+            .iter_mut()
+            .filter(|section| section.heading.gone)
+        {
             section.update_rows(Vec::new());
             section.is_current = false;
         }
@@ -80,14 +100,23 @@ impl Page {
 
     /// The rows of a section that pass the filter, including those that are folded away.
     fn rows<'p>(&'p self, section: &'p Section) -> impl Iterator<Item = &'p Row> {
-        section.rows.iter().filter(move |row| self.passes(section, row))
+        section
+            .rows
+            .iter()
+            .filter(move |row| self.passes(section, row))
     }
 
     pub fn lines(&self) -> Vec<Line<'_>> {
         let mut lines = Vec::new();
         for section in &self.sections {
             let unfolded = section.expanded || !self.filter.is_empty();
-            let rows = self.rows(section).map(|row| Line { section, row: Some(row) }).enumerate();
+            let rows = self
+                .rows(section)
+                .map(|row| Line {
+                    section,
+                    row: Some(row),
+                })
+                .enumerate();
             let is_shown = |(index, line): &(usize, Line<'_>)| {
                 unfolded || *index < self.preview || self.selected == Some(line.place())
             };
@@ -106,7 +135,10 @@ impl Page {
     }
 
     pub fn position(&self, lines: &[Line<'_>]) -> usize {
-        lines.iter().position(|line| self.selected == Some(line.place())).unwrap_or(0)
+        lines
+            .iter()
+            .position(|line| self.selected == Some(line.place()))
+            .unwrap_or(0)
     }
 
     pub fn selection(&self) -> Option<Line<'_>> {
@@ -121,12 +153,20 @@ impl Page {
         let present = |line: &&Line<'_>| !line.row().gone;
         let before: Vec<_> = lines[..here].iter().rev().filter(present).collect();
         let after: Vec<_> = lines.iter().skip(here + 1).filter(present).collect();
-        let (ahead, behind) = if by < 0 { (before, after) } else { (after, before) };
+        let (ahead, behind) = if by < 0 {
+            (before, after)
+        } else {
+            (after, before)
+        };
         let next = ahead.iter().take(by.unsigned_abs()).next_back().copied();
-        let next = next.or(lines.get(here).filter(present)).or(behind.first().copied());
+        let next = next
+            .or(lines.get(here).filter(present))
+            .or(behind.first().copied());
         self.selected = next.map(|line| line.place());
         self.sections.retain(|section| !section.heading.gone);
-        self.sections.iter_mut().for_each(|section| section.rows.retain(|row| !row.gone));
+        self.sections
+            .iter_mut()
+            .for_each(|section| section.rows.retain(|row| !row.gone));
     }
 
     pub fn filter(&self) -> &str {
@@ -137,8 +177,11 @@ impl Page {
     pub fn set_filter(&mut self, filter: &str) {
         filter.clone_into(&mut self.filter);
         let lines = self.lines();
-        let marked: Vec<Place> =
-            lines.iter().filter(|line| line.row().marked).map(|line| line.place()).collect();
+        let marked: Vec<Place> = lines
+            .iter()
+            .filter(|line| line.row().marked)
+            .map(|line| line.place())
+            .collect();
         self.selected = lines.get(self.position(&lines)).map(|line| line.place());
         self.set_marks(&marked);
     }
@@ -153,7 +196,10 @@ impl Page {
     }
 
     pub fn marked(&self) -> Vec<Line<'_>> {
-        self.lines().into_iter().filter(|line| line.row().marked).collect()
+        self.lines()
+            .into_iter()
+            .filter(|line| line.row().marked)
+            .collect()
     }
 
     pub fn clear_marks(&mut self) {
@@ -165,20 +211,39 @@ impl Page {
         if line.row.is_some() || line.section.listing.is_none() {
             return vec![line];
         }
-        let rows: Vec<&Row> =
-            self.rows(line.section).filter(|row| !row.gone && row.target != Target::Nothing).collect();
+        let rows: Vec<&Row> = self
+            .rows(line.section)
+            .filter(|row| !row.gone && row.target != Target::Nothing)
+            .collect();
         // The first row may be a shortcut that overlaps with the others.
-        let Some(last) = rows.last().map(|row| &row.target) else { return Vec::new() };
+        let Some(last) = rows.last().map(|row| &row.target) else {
+            return Vec::new();
+        };
         let is_counted = |row: &&Row| row.target.combines_with(last) || !last.combines_with(last);
-        rows.iter().copied().filter(is_counted).map(|row| Line { row: Some(row), ..line }).collect()
+        rows.iter()
+            .copied()
+            .filter(is_counted)
+            .map(|row| Line {
+                row: Some(row),
+                ..line
+            })
+            .collect()
     }
 
     /// Marks or unmarks the selection. Marks on another kind of row are dropped. Returns false if it can't be marked.
     pub fn toggle_mark(&mut self) -> bool {
-        let covered = self.selection().map(|line| self.covered(line)).unwrap_or_default();
+        let covered = self
+            .selection()
+            .map(|line| self.covered(line))
+            .unwrap_or_default();
         let markable = |row: &&Row| !row.gone && row.target.combines_with(&row.target);
-        let Some(first) = covered.first().and_then(|line| line.row).filter(markable) else { return false };
-        let kept = self.marked().into_iter().filter(|line| line.row().target.combines_with(&first.target));
+        let Some(first) = covered.first().and_then(|line| line.row).filter(markable) else {
+            return false;
+        };
+        let kept = self
+            .marked()
+            .into_iter()
+            .filter(|line| line.row().target.combines_with(&first.target));
         let mut marked: Vec<Place> = kept.map(Line::place).collect();
         match covered.iter().all(|line| line.row().marked) {
             true => marked.retain(|place| covered.iter().all(|line| line.place() != *place)),
@@ -189,17 +254,28 @@ impl Page {
     }
 
     pub fn toggle_expanded(&mut self) {
-        let Some((id, _)) = self.selection().map(Line::place) else { return };
-        for section in self.sections.iter_mut().filter(|section| section.heading.id == id) {
+        let Some((id, _)) = self.selection().map(Line::place) else {
+            return;
+        };
+        for section in self
+            .sections
+            .iter_mut()
+            .filter(|section| section.heading.id == id)
+        {
             section.expanded = !section.expanded || section.rows.iter().any(|row| row.marked);
         }
     }
 
     /// What a key acts on: the marked rows, or else the selection.
     pub fn chosen(&self) -> Chosen<'_> {
-        let (marked, selection) = (self.marked(), self.selection().filter(|line| !line.row().gone));
+        let (marked, selection) = (
+            self.marked(),
+            self.selection().filter(|line| !line.row().gone),
+        );
         let is_heading = marked.is_empty() && selection.is_some_and(|line| line.row.is_none());
-        let check = selection.filter(|_| marked.is_empty()).and_then(|line| line.section.check);
+        let check = selection
+            .filter(|_| marked.is_empty())
+            .and_then(|line| line.section.check);
         let lines = if marked.is_empty() {
             selection.map(|line| self.covered(line)).unwrap_or_default()
         } else {

@@ -73,8 +73,20 @@ pub struct Background<'c> {
 impl<'c> Background<'c> {
     /// `context` must have a console of its own, which is replaced for each command.
     pub fn new(context: Context<'c>, options: CheckOptions) -> Self {
-        let layout = Layout { colour: false, columns: None, wide: false, ..context.console.layout().clone() };
-        Self { idle: Some(Reader { context, options, layout }), busy: None }
+        let layout = Layout {
+            colour: false,
+            columns: None,
+            wide: false,
+            ..context.console.layout().clone()
+        };
+        Self {
+            idle: Some(Reader {
+                context,
+                options,
+                layout,
+            }),
+            busy: None,
+        }
     }
 
     /// Gives the connection back, unless a request is under way.
@@ -88,7 +100,9 @@ impl<'c> Background<'c> {
 
     /// Does nothing unless it is idle.
     pub fn start(&mut self, request: Request) {
-        let Some(mut reader) = self.idle.take() else { return };
+        let Some(mut reader) = self.idle.take() else {
+            return;
+        };
         self.busy = Some(Box::pin(async move {
             let begun = Clock::now();
             let answer = reader.answer(request).await;
@@ -98,7 +112,9 @@ impl<'c> Background<'c> {
 
     /// Waits for the answer and says how long it took. Dropping this future doesn't lose the request.
     pub async fn answer(&mut self) -> (Answer, Duration) {
-        let Some(busy) = &mut self.busy else { return std::future::pending().await };
+        let Some(busy) = &mut self.busy else {
+            return std::future::pending().await;
+        };
         let (reader, answer, took) = busy.await;
         (self.idle, self.busy) = (Some(reader), None);
         (answer, took)
@@ -114,25 +130,32 @@ struct Reader<'c> {
 impl Reader<'_> {
     async fn answer(&mut self, request: Request) -> Answer {
         match request {
-            Request::Sample => {
-                Answer::Sample(Box::new(Sample::fetch(&mut self.context.store, &self.options).await))
-            }
+            Request::Sample => Answer::Sample(Box::new(
+                Sample::fetch(&mut self.context.store, &self.options).await,
+            )),
             Request::List(listing) => {
                 let rows = self.list(&listing).await;
-                Answer::List(listing, rows.unwrap_or_else(|error| vec![note(failure(&error))]))
+                Answer::List(
+                    listing,
+                    rows.unwrap_or_else(|error| vec![note(failure(&error))]),
+                )
             }
             Request::Details(details, width) => {
                 let lines = self.details(&details, width).await;
                 Answer::Details(details, lines.unwrap_or_else(|error| vec![failure(&error)]))
             }
-            Request::Operations(argv, since) => Answer::Operations(self.operations(&argv, since).await),
+            Request::Operations(argv, since) => {
+                Answer::Operations(self.operations(&argv, since).await)
+            }
         }
     }
 
     async fn list(&mut self, listing: &Listing) -> Result<Vec<Row>> {
         let mut rows = Vec::new();
         if let Some(command) = listing.transient_command() {
-            let report = self.json(&command, Some("count,error,service,sample_id")).await?;
+            let report = self
+                .json(&command, Some("count,error,service,sample_id"))
+                .await?;
             if self.may_replay(&report).await {
                 rows.extend(transient_row(&report, self.context.now()));
             }
@@ -145,12 +168,25 @@ impl Reader<'_> {
     /// False if a replay would refuse the newest dead letter of every group in this report.
     async fn may_replay(&mut self, groups: &Value) -> bool {
         let sample = |group: &Value| {
-            Some((group["service"].as_str()?.to_owned(), group["sample_id"].as_str()?.parse().ok()?))
+            Some((
+                group["service"].as_str()?.to_owned(),
+                group["sample_id"].as_str()?.parse().ok()?,
+            ))
         };
-        let samples: Vec<_> = groups["data"].as_array().into_iter().flatten().filter_map(sample).collect();
-        let found =
-            outlooks(&mut self.context.store, &self.context.settings, &samples).await.unwrap_or_default();
-        samples.iter().any(|(_, id)| found.get(id).is_none_or(|outlook| outlook.replayable_in_bulk))
+        let samples: Vec<_> = groups["data"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .filter_map(sample)
+            .collect();
+        let found = outlooks(&mut self.context.store, &self.context.settings, &samples)
+            .await
+            .unwrap_or_default();
+        samples.iter().any(|(_, id)| {
+            found
+                .get(id)
+                .is_none_or(|outlook| outlook.replayable_in_bulk)
+        })
     }
 
     async fn details(&mut self, details: &Details, width: usize) -> Result<Vec<String>> {
@@ -158,10 +194,19 @@ impl Reader<'_> {
             Details::Text(lines) => Ok(lines.clone()),
             Details::Diagnosis(command) => Ok(diagnosis(&self.json(command, None).await?)),
             Details::Report(command) => {
-                let layout = Layout { format: Format::Table, width: Some(width), ..self.layout.clone() };
+                let layout = Layout {
+                    format: Format::Table,
+                    width: Some(width),
+                    ..self.layout.clone()
+                };
                 let (text, Transcript { remarks, .. }) = self.run(command, layout).await?;
-                let remarks = remarks.into_iter().filter(|(remark, _)| *remark != Remark::Suggestion);
-                let lines = text.lines().filter(|line| !line.is_empty()).map(str::to_owned);
+                let remarks = remarks
+                    .into_iter()
+                    .filter(|(remark, _)| *remark != Remark::Suggestion);
+                let lines = text
+                    .lines()
+                    .filter(|line| !line.is_empty())
+                    .map(str::to_owned);
                 Ok(lines.chain(remarks.map(|(_, text)| text)).collect())
             }
         }
@@ -169,9 +214,18 @@ impl Reader<'_> {
 
     async fn json(&mut self, command: &str, columns: Option<&str>) -> Result<Value> {
         let columns = columns.map(|keys| keys.split(',').map(str::to_owned).collect());
-        let (text, _) =
-            self.run(command, Layout { format: Format::Json, columns, ..self.layout.clone() }).await?;
-        serde_json::from_str(&text).map_err(|error| Error::bug("a report is not valid JSON").because(error))
+        let (text, _) = self
+            .run(
+                command,
+                Layout {
+                    format: Format::Json,
+                    columns,
+                    ..self.layout.clone()
+                },
+            )
+            .await?;
+        serde_json::from_str(&text)
+            .map_err(|error| Error::bug("a report is not valid JSON").because(error))
     }
 
     /// Returns the command's report and its other output.
@@ -179,7 +233,8 @@ impl Reader<'_> {
         let words = shlex::split(&Command::new(command).arguments())
             .filter(|_| catalog::effect(command) == Effect::Reads);
         let source = words.and_then(|words| Source::try_parse_from(words).ok());
-        let source = source.ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
+        let source =
+            source.ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
         let context = &mut self.context;
         *context.console = Console::recording(layout, Vec::new());
         match source {
@@ -192,23 +247,36 @@ impl Reader<'_> {
         }
         context.adopt_server_clock();
         let layout = context.console.layout().clone();
-        let console = std::mem::replace(context.console, Console::recording(layout.clone(), Vec::new()));
+        let console = std::mem::replace(
+            context.console,
+            Console::recording(layout.clone(), Vec::new()),
+        );
         let mut transcript = console.into_transcript();
-        let text = transcript.report.take().map(|report| report.render(&layout)).transpose()?;
+        let text = transcript
+            .report
+            .take()
+            .map(|report| report.render(&layout))
+            .transpose()?;
         Ok((text.unwrap_or_default(), transcript))
     }
 
     async fn operations(&mut self, argv: &[String], since: Instant) -> Result<Vec<Operation>> {
-        let (actor, argv) =
-            (self.context.actor()?.name, redact_argv(argv, &self.context.settings.redactor()));
-        let filter = OperationFilter { since: Some(Bound::at(since)), ..OperationFilter::default() };
+        let (actor, argv) = (
+            self.context.actor()?.name,
+            redact_argv(argv, &self.context.settings.redactor()),
+        );
+        let filter = OperationFilter {
+            since: Some(Bound::at(since)),
+            ..OperationFilter::default()
+        };
         let list = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATIONS).await
         };
         let mut operations = self.context.store.read_bare(list).await?;
         // A runner records the command line in the form in which it was requested.
-        let is_this =
-            |one: &Operation| one.argv.get(1..) == Some(&argv) || one.selection.get("runner").is_some();
+        let is_this = |one: &Operation| {
+            one.argv.get(1..) == Some(&argv) || one.selection.get("runner").is_some()
+        };
         operations.retain(|operation| operation.actor == actor && is_this(operation));
         Ok(operations)
     }
@@ -225,21 +293,35 @@ fn diagnosis(report: &Value) -> Vec<String> {
         let text = |key: &str| lane[key].as_str().map(str::to_owned);
         lines.extend(text("asked").into_iter().chain(text("verdict")));
         // The remedies are for the head of the stream, but the keys act on the selected message.
-        let remedies = lane["remedies"].as_array().filter(|_| lane["asked"].is_null());
+        let remedies = lane["remedies"]
+            .as_array()
+            .filter(|_| lane["asked"].is_null());
         lines.extend(remedies.into_iter().flatten().filter_map(remedy).take(2));
         lines.extend(text("why").map(|why| format!("Why: {why}")));
         lines.extend(text("error").map(|error| format!("Error: {error}")));
     }
-    if lines.is_empty() { vec!["Nothing is waiting in this stream.".to_owned()] } else { lines }
+    if lines.is_empty() {
+        vec!["Nothing is waiting in this stream.".to_owned()]
+    } else {
+        lines
+    }
 }
 
 fn remedy(remedy: &Value) -> Option<String> {
-    let (name, effect, command) =
-        (remedy["remedy"].as_str()?, remedy["effect"].as_str()?, remedy["command"].as_str()?);
+    let (name, effect, command) = (
+        remedy["remedy"].as_str()?,
+        remedy["effect"].as_str()?,
+        remedy["command"].as_str()?,
+    );
     let usual = Command::new(format!("{name} --table")).line();
-    let flags: Vec<&str> =
-        command.split(' ').filter(|word| word.starts_with("--") && !usual.contains(word)).collect();
-    let key = BINDINGS.iter().find(|binding| binding.remedy == Some(name)).filter(|_| flags.is_empty());
+    let flags: Vec<&str> = command
+        .split(' ')
+        .filter(|word| word.starts_with("--") && !usual.contains(word))
+        .collect();
+    let key = BINDINGS
+        .iter()
+        .find(|binding| binding.remedy == Some(name))
+        .filter(|_| flags.is_empty());
     Some(match key {
         Some(binding) => format!("{}  {name}: {effect}", binding.key),
         None if flags.is_empty() => format!(":  {effect}; run `{} {name}`", program()),

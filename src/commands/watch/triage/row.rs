@@ -65,7 +65,8 @@ impl Target {
     /// Whether one command can act on both.
     pub fn combines_with(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Message { .. }, Self::Message { .. }) | (Self::DeadLetter(_), Self::DeadLetter(_)) => true,
+            (Self::Message { .. }, Self::Message { .. })
+            | (Self::DeadLetter(_), Self::DeadLetter(_)) => true,
             (Self::Group(one), Self::Group(other)) => one.status == other.status,
             _ => false,
         }
@@ -134,7 +135,16 @@ impl Section {
 
     pub fn new(band: Band, heading: Row) -> Self {
         let (check, listing, rows) = Default::default();
-        Self { band, heading, critical: false, check, listing, rows, is_current: false, expanded: false }
+        Self {
+            band,
+            heading,
+            critical: false,
+            check,
+            listing,
+            rows,
+            is_current: false,
+            expanded: false,
+        }
     }
 
     /// Takes the new rows, but keeps the order and the marks of those that are already shown.
@@ -142,7 +152,12 @@ impl Section {
         self.rows.iter_mut().for_each(|row| row.gone = true);
         for row in rows {
             match self.rows.iter_mut().find(|known| known.id == row.id) {
-                Some(known) => *known = Row { marked: known.marked, ..row },
+                Some(known) => {
+                    *known = Row {
+                        marked: known.marked,
+                        ..row
+                    }
+                }
                 None => self.rows.push(row),
             }
         }

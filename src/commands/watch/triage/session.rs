@@ -63,27 +63,52 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     };
     session.show_sample();
     let ended = session.run(context.console).await;
-    let Session { background, finished: unlogged, .. } = session;
+    let Session {
+        background,
+        finished: unlogged,
+        ..
+    } = session;
     match background.into_store() {
         Some(store) => context.store = store,
         // A dropped query would keep running on the server. Cancel it, but don't keep the user waiting for long.
         None => cancel(&progress, CANCEL_TIMEOUT, &progress.backends()).await,
     }
-    unlogged.iter().for_each(|finished| board.record(finished.entry(&[]).0, None));
+    unlogged
+        .iter()
+        .for_each(|finished| board.record(finished.entry(&[]).0, None));
     context.console.print(&summary(&board))?;
     ended
 }
 
 fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
     let (settings, now) = (&context.settings, sample.vitals.now);
-    let environment = settings.environment_name().map(|name| format!(" ({name})")).unwrap_or_default();
-    let title = format!("{} on {}{environment}", sample.vitals.service, settings.target.database.value);
+    let environment = settings
+        .environment_name()
+        .map(|name| format!(" ({name})"))
+        .unwrap_or_default();
+    let title = format!(
+        "{} on {}{environment}",
+        sample.vitals.service, settings.target.database.value
+    );
     let (instances, table, is_complete, trend) = Default::default();
     Board {
         is_production: settings.is_production(),
         read_only,
-        reason: settings.reason.as_ref().map(|reason| reason.value.clone()).unwrap_or_default(),
-        ..Board::new(title, Vitals { now, instances, table, is_complete, trend })
+        reason: settings
+            .reason
+            .as_ref()
+            .map(|reason| reason.value.clone())
+            .unwrap_or_default(),
+        ..Board::new(
+            title,
+            Vitals {
+                now,
+                instances,
+                table,
+                is_complete,
+                trend,
+            },
+        )
     }
 }
 
@@ -91,13 +116,22 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
 fn summary(board: &Board) -> String {
     let mut text = String::new();
     for (index, row) in board.log().iter().enumerate() {
-        let Details::Text(lines) = &row.details else { continue };
-        text.push_str(if index == 0 { "Commands that you ran:\n" } else { "" });
+        let Details::Text(lines) = &row.details else {
+            continue;
+        };
+        text.push_str(if index == 0 {
+            "Commands that you ran:\n"
+        } else {
+            ""
+        });
         text.push_str(&format!("  {}\n", row.text));
         text.extend(lines.iter().take(2).map(|line| format!("    {line}\n")));
     }
-    let on_hold =
-        board.first.sections.iter().filter(|section| section.band == Band::OnHold && !section.heading.gone);
+    let on_hold = board
+        .first
+        .sections
+        .iter()
+        .filter(|section| section.band == Band::OnHold && !section.heading.gone);
     text.extend(on_hold.map(|section| format!("On hold: {}\n", section.heading.text)));
     text
 }
@@ -143,7 +177,9 @@ impl Session<'_, '_> {
             match self.board.press(key) {
                 Action::Nothing => {}
                 Action::Quit => break,
-                Action::Interrupt => return Err(Error::new(ExitStatus::Interrupted, "interrupted")),
+                Action::Interrupt => {
+                    return Err(Error::new(ExitStatus::Interrupted, "interrupted"));
+                }
                 Action::Run(words) => {
                     drop(screen);
                     self.run_command(console, words).await?;
@@ -163,7 +199,9 @@ impl Session<'_, '_> {
         let exit = {
             let command = async {
                 let exit = self.launcher.run(&words).await?;
-                Screen::pause("\nPress Enter to return to the list ").await.map(|()| exit)
+                Screen::pause("\nPress Enter to return to the list ")
+                    .await
+                    .map(|()| exit)
             };
             tokio::pin!(command);
             loop {
@@ -173,7 +211,9 @@ impl Session<'_, '_> {
                 }
             }
         };
-        answered.into_iter().for_each(|(answer, took)| self.accept(answer, took));
+        answered
+            .into_iter()
+            .for_each(|(answer, took)| self.accept(answer, took));
         // After a cancelled command, the same key must act on the same rows, not on the one under the cursor.
         if matches!(exit, Some(0 | 3)) {
             self.board.page_mut().clear_marks();
@@ -190,14 +230,22 @@ impl Session<'_, '_> {
             return Some(Request::Sample);
         }
         let page = self.board.page();
-        let stale = page.sections.iter().filter(|section| !section.is_current && !section.heading.gone);
+        let stale = page
+            .sections
+            .iter()
+            .filter(|section| !section.is_current && !section.heading.gone);
         if let Some(listing) = stale.filter_map(|section| section.listing.clone()).next() {
             return Some(Request::List(listing));
         }
         let row = page.selection()?.row();
-        let is_read = self.board.report.as_ref().is_some_and(|(read, _)| *read == row.details);
-        let is_wanted =
-            row.details.command().is_some() && !row.gone && self.pressed_at.elapsed() >= DETAILS_DELAY;
+        let is_read = self
+            .board
+            .report
+            .as_ref()
+            .is_some_and(|(read, _)| *read == row.details);
+        let is_wanted = row.details.command().is_some()
+            && !row.gone
+            && self.pressed_at.elapsed() >= DETAILS_DELAY;
         (is_wanted && !is_read).then(|| Request::Details(row.details.clone(), width))
     }
 
@@ -218,11 +266,15 @@ impl Session<'_, '_> {
             Answer::List(listing, rows) => {
                 self.pace.spent(took);
                 let sections = self.board.first.sections.iter_mut();
-                let sections =
-                    sections.chain(self.board.opened.iter_mut().flat_map(|page| &mut page.sections));
-                for section in sections
-                    .filter(|section| section.listing.as_ref() == Some(&listing) && !section.heading.gone)
-                {
+                let sections = sections.chain(
+                    self.board
+                        .opened
+                        .iter_mut()
+                        .flat_map(|page| &mut page.sections),
+                );
+                for section in sections.filter(|section| {
+                    section.listing.as_ref() == Some(&listing) && !section.heading.gone
+                }) {
                     section.update_rows(rows.clone());
                     section.is_current = true;
                 }
@@ -252,14 +304,24 @@ impl Session<'_, '_> {
         board.first.update(outline::sections(sample));
         let vitals = &mut board.vitals;
         (vitals.now, vitals.is_complete) = (service.now, service.is_complete());
-        (vitals.instances, vitals.table) =
-            (overview::live_instances(service), overview::table(service, service.now));
-        let states = [WorkState::Waiting, WorkState::Retrying, WorkState::Scheduled];
-        let rows =
-            WorkTable::ALL.into_iter().flat_map(|table| states.map(|state| service.rows(table, state)));
+        (vitals.instances, vitals.table) = (
+            overview::live_instances(service),
+            overview::table(service, service.now),
+        );
+        let states = [
+            WorkState::Waiting,
+            WorkState::Retrying,
+            WorkState::Scheduled,
+        ];
+        let rows = WorkTable::ALL
+            .into_iter()
+            .flat_map(|table| states.map(|state| service.rows(table, state)));
+        vitals.trend.extend(
+            rows.sum::<Option<i64>>()
+                .map(|backlog| (backlog, sample.dead_letters_per_minute())),
+        );
         vitals
             .trend
-            .extend(rows.sum::<Option<i64>>().map(|backlog| (backlog, sample.dead_letters_per_minute())));
-        vitals.trend.drain(..vitals.trend.len().saturating_sub(HISTORY));
+            .drain(..vitals.trend.len().saturating_sub(HISTORY));
     }
 }

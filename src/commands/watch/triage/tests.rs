@@ -31,7 +31,11 @@ fn rows(listing: &Listing, data: Value) -> Vec<Row> {
 }
 
 fn heading(check: &'static str, text: &str) -> Section {
-    let heading = Row { id: check.to_owned(), text: text.to_owned(), ..Row::default() };
+    let heading = Row {
+        id: check.to_owned(),
+        text: text.to_owned(),
+        ..Row::default()
+    };
     Section {
         check: Some(check),
         listing: Listing::of_check(check),
@@ -43,7 +47,10 @@ fn headings() -> Vec<Section> {
     let operation = Row {
         id: "plan".to_owned(),
         text: "replay by maria: awaiting approval".to_owned(),
-        target: Target::Operation { id: id(9), state: "awaiting-approval".to_owned() },
+        target: Target::Operation {
+            id: id(9),
+            state: "awaiting-approval".to_owned(),
+        },
         ..Row::default()
     };
     vec![
@@ -59,7 +66,10 @@ fn streams(numbers: &[u128]) -> Vec<Row> {
         json!({"message_id": id(*number), "table": "outbox", "message_type": format!("Shop.Order{number}, Shop"),
                "cause": "parked", "followers": 5, "since": "1999-12-31T23:04:00Z"})
     };
-    rows(&Listing::Streams { stuck: true }, numbers.iter().map(stream).collect())
+    rows(
+        &Listing::Streams { stuck: true },
+        numbers.iter().map(stream).collect(),
+    )
 }
 
 /// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an operation.
@@ -82,7 +92,9 @@ fn board() -> Board {
     let sagas = json!([{"saga": "check out", "saga_id": "-7", "state": "PAYING", "amount": "9.50", "currency": "EUR"}]);
     let lists = [
         streams(&[1, 2]),
-        transient.chain(rows(&Listing::Groups("needs-decision"), groups)).collect(),
+        transient
+            .chain(rows(&Listing::Groups("needs-decision"), groups))
+            .collect(),
         rows(&Listing::StuckSagas, sagas),
     ];
     for (section, rows) in board.first.sections.iter_mut().zip(lists) {
@@ -104,7 +116,11 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
         '\u{15}' => KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL),
         key => code(key).into(),
     };
-    match keys.chars().map(|letter| board.press(key(letter))).fold(Action::Nothing, |_, action| action) {
+    match keys
+        .chars()
+        .map(|letter| board.press(key(letter)))
+        .fold(Action::Nothing, |_, action| action)
+    {
         Action::Run(words) => Some(words.join(" ")),
         _ => None,
     }
@@ -120,21 +136,38 @@ fn each_key_builds_the_command_for_its_rows() {
         ("p", format!("park {one} {two} --table outbox")),
         ("j j gjd", format!("promote {one} {two} --table outbox")),
         ("a", "check --ack blocked-streams --until +4h".to_owned()),
-        ("jjjjr", format!("replay --status undecided --verdict retry {COUNTED} --expect 6")),
-        ("jjjjjjx", format!("dlq give-up {open} --signature none {COUNTED} --expect 4")),
+        (
+            "jjjjr",
+            format!("replay --status undecided --verdict retry {COUNTED} --expect 6"),
+        ),
+        (
+            "jjjjjjx",
+            format!("dlq give-up {open} --signature none {COUNTED} --expect 4"),
+        ),
         (
             "jjjp",
-            format!("dlq hold {open} --signature 00000000000000aa --signature none {COUNTED} --expect 9"),
+            format!(
+                "dlq hold {open} --signature 00000000000000aa --signature none {COUNTED} --expect 9"
+            ),
         ),
         // A mark on another kind of row replaces the earlier ones.
-        ("j jjjjj p", format!("dlq hold {open} --signature none {COUNTED} --expect 4")),
+        (
+            "j jjjjj p",
+            format!("dlq hold {open} --signature none {COUNTED} --expect 4"),
+        ),
         // A filter drops the marks that it hides, and narrows what a heading stands for.
-        (" /order2\r\u{1b}\u{1b}gjjd", format!("promote {two} --table outbox")),
+        (
+            " /order2\r\u{1b}\u{1b}gjjd",
+            format!("promote {two} --table outbox"),
+        ),
         (" /order2\rd", format!("promote {two} --table outbox")),
         ("/order2\rd", format!("promote {two} --table outbox")),
         ("Gkkc", "reconcile check out --apply".to_owned()),
         ("GA", format!("operation approve {plan}")),
-        ("j:--break-at-most-once\r", format!("retry {one} --table outbox --break-at-most-once")),
+        (
+            "j:--break-at-most-once\r",
+            format!("retry {one} --table outbox --break-at-most-once"),
+        ),
     ] {
         assert_eq!(
             press(&mut board(), &format!("{keys}\r")),
@@ -142,8 +175,14 @@ fn each_key_builds_the_command_for_its_rows() {
             "{keys:?}"
         );
     }
-    assert_eq!(press(&mut board(), "jm"), Some(format!("message report {one}")));
-    assert_eq!(press(&mut board(), "Gx"), Some(format!("operation cancel {plan}")));
+    assert_eq!(
+        press(&mut board(), "jm"),
+        Some(format!("message report {one}"))
+    );
+    assert_eq!(
+        press(&mut board(), "Gx"),
+        Some(format!("operation cancel {plan}"))
+    );
 }
 
 #[test]
@@ -156,11 +195,18 @@ fn every_offered_command_parses_and_has_no_override() {
                 Action::Nothing => board.press(KeyCode::Enter.into()),
                 action => action,
             };
-            let Action::Run(words) = action else { panic!("{key} ran nothing") };
+            let Action::Run(words) = action else {
+                panic!("{key} ran nothing")
+            };
             Cli::try_parse_from(["whizbang".to_owned()].iter().chain(&words)).unwrap();
-            let mut flags =
-                words.iter().filter(|word| word.starts_with("--")).filter_map(|word| word.split('=').next());
-            assert!(flags.all(|flag| allowed.split(' ').any(|known| known == flag)), "{words:?}");
+            let mut flags = words
+                .iter()
+                .filter(|word| word.starts_with("--"))
+                .filter_map(|word| word.split('=').next());
+            assert!(
+                flags.all(|flag| allowed.split(' ').any(|known| known == flag)),
+                "{words:?}"
+            );
         }
         press(&mut board, "j");
     }
@@ -168,10 +214,21 @@ fn every_offered_command_parses_and_has_no_override() {
 
 #[test]
 fn the_reason_is_asked_for_once_and_offered_again() {
-    let mut board = Board { reason: String::new(), ..board() };
+    let mut board = Board {
+        reason: String::new(),
+        ..board()
+    };
     assert_eq!(press(&mut board, "jd\r"), None);
-    assert!(press(&mut board, "INC-1\r").unwrap().ends_with("--reason=INC-1"));
-    assert!(press(&mut board, "p\r").unwrap().ends_with("--reason=INC-1"));
+    assert!(
+        press(&mut board, "INC-1\r")
+            .unwrap()
+            .ends_with("--reason=INC-1")
+    );
+    assert!(
+        press(&mut board, "p\r")
+            .unwrap()
+            .ends_with("--reason=INC-1")
+    );
     assert_eq!(press(&mut board, "p\u{1b}"), None);
 }
 
@@ -179,14 +236,22 @@ fn the_reason_is_asked_for_once_and_offered_again() {
 fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reason() {
     let mut board = board();
     press(&mut board, "jjd");
-    board
-        .first
-        .update([heading("instances", "no instance is running")].into_iter().chain(headings()).collect());
+    board.first.update(
+        [heading("instances", "no instance is running")]
+            .into_iter()
+            .chain(headings())
+            .collect(),
+    );
     board.first.sections[1].update_rows(streams(&[3, 2, 1]));
     let promote = Some(format!("promote {} --table outbox --reason=why", id(2)));
     assert_eq!(press(&mut board, "\r"), promote);
     assert_eq!(press(&mut board, "d\r"), promote);
-    assert!(press(&mut board, "jd\r").unwrap().contains(&id(3).to_string()), "new rows go last");
+    assert!(
+        press(&mut board, "jd\r")
+            .unwrap()
+            .contains(&id(3).to_string()),
+        "new rows go last"
+    );
 }
 
 #[test]
@@ -197,7 +262,11 @@ fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
     assert!(board.first.selection().unwrap().row().gone);
     assert_eq!(press(&mut board, "d"), None);
     assert!(board.notice.is_some());
-    assert!(press(&mut board, "jd\r").unwrap().contains(&id(2).to_string()));
+    assert!(
+        press(&mut board, "jd\r")
+            .unwrap()
+            .contains(&id(2).to_string())
+    );
     assert_eq!(board.first.sections[0].rows.len(), 1);
 }
 
@@ -212,13 +281,26 @@ fn a_read_only_screen_runs_no_change() {
         "demo stop",
         "'undo'",
     ] {
-        let mut board = Board { read_only: true, ..board() };
-        assert_eq!(press(&mut board, &format!(":\u{15}{line}\r")), None, "{line}");
+        let mut board = Board {
+            read_only: true,
+            ..board()
+        };
+        assert_eq!(
+            press(&mut board, &format!(":\u{15}{line}\r")),
+            None,
+            "{line}"
+        );
         assert!(board.notice.is_some(), "{line}");
     }
-    let mut board = Board { read_only: true, ..board() };
+    let mut board = Board {
+        read_only: true,
+        ..board()
+    };
     assert_eq!(press(&mut board, "jd"), None);
-    assert_eq!(press(&mut board, ":\u{15}whizbang dlq list\r"), Some("dlq list".to_owned()));
+    assert_eq!(
+        press(&mut board, ":\u{15}whizbang dlq list\r"),
+        Some("dlq list".to_owned())
+    );
 }
 
 #[test]
@@ -226,16 +308,30 @@ fn undo_takes_the_last_change_that_was_not_undone() {
     let mut board = board();
     assert_eq!(press(&mut board, "u"), None);
     for number in [5, 6] {
-        board.record(Row { target: Target::Change(id(number)), ..Row::default() }, None);
+        board.record(
+            Row {
+                target: Target::Change(id(number)),
+                ..Row::default()
+            },
+            None,
+        );
     }
-    assert_eq!(press(&mut board, "u\r"), Some(format!("undo {} --reason=why", id(6))));
+    assert_eq!(
+        press(&mut board, "u\r"),
+        Some(format!("undo {} --reason=why", id(6)))
+    );
     board.record(Row::default(), Some(id(6)));
-    assert_eq!(press(&mut board, "u\r"), Some(format!("undo {} --reason=why", id(5))));
+    assert_eq!(
+        press(&mut board, "u\r"),
+        Some(format!("undo {} --reason=why", id(5)))
+    );
 }
 
 fn drawn(board: &mut Board, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| board.hidden_details = frame::draw(frame, board, Duration::from_secs(2))).unwrap();
+    terminal
+        .draw(|frame| board.hidden_details = frame::draw(frame, board, Duration::from_secs(2)))
+        .unwrap();
     terminal.backend().to_string()
 }
 
@@ -247,7 +343,9 @@ fn the_frames_are_as_recorded() {
         press(&mut board, keys);
         let details = board.first.selection().unwrap().row().details.clone();
         board.report = Some((details, vec!["The explanation.".to_owned()]));
-        frames.extend([(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"));
+        frames.extend(
+            [(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"),
+        );
     }
     insta::with_settings!({snapshot_path => "../../../../tests/snapshots/watch", prepend_module_to_snapshot => false, omit_expression => true}, {
         insta::assert_snapshot!("frames", frames);
@@ -260,15 +358,22 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
     press(&mut board, "j");
     board.press(KeyCode::Tab.into());
     let selected = board.first.selection().unwrap().row().clone();
-    let lines =
-        (0..30).map(|number| format!("<{number}> {}", "wraps ".repeat(20))).chain(["the end".to_owned()]);
+    let lines = (0..30)
+        .map(|number| format!("<{number}> {}", "wraps ".repeat(20)))
+        .chain(["the end".to_owned()]);
     board.report = Some((selected.details.clone(), lines.collect()));
     drawn(&mut board, 80, 24);
-    for (keys, shown, hidden) in [("G", "the end", "<0>"), ("jjjk", "<29>", "the end"), ("g", "<0>", "<29>")]
-    {
+    for (keys, shown, hidden) in [
+        ("G", "the end", "<0>"),
+        ("jjjk", "<29>", "the end"),
+        ("g", "<0>", "<29>"),
+    ] {
         press(&mut board, keys);
         let frame = drawn(&mut board, 80, 24);
-        assert!(frame.contains(shown) && !frame.contains(hidden), "{keys}:\n{frame}");
+        assert!(
+            frame.contains(shown) && !frame.contains(hidden),
+            "{keys}:\n{frame}"
+        );
         assert_eq!(board.first.selection().unwrap().row().id, selected.id);
     }
 }

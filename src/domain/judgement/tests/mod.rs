@@ -11,21 +11,34 @@ use crate::domain::tools::instant::Instant;
 const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
 fn case(error: &str, attempts: i32) -> Case<'_> {
-    Case { attempts: Some(attempts), ..Case::of(Some(error), NOW) }
+    Case {
+        attempts: Some(attempts),
+        ..Case::of(Some(error), NOW)
+    }
 }
 
 fn reason(number: i32, error: &'static str, attempts: i32) -> Case<'static> {
-    Case { reason: Some(FailureReason::from_i32(number)), ..case(error, attempts) }
+    Case {
+        reason: Some(FailureReason::from_i32(number)),
+        ..case(error, attempts)
+    }
 }
 
 #[track_caller]
 fn decides(case: &Case<'_>, verdict: Verdict, rule: &str) {
     let judgement = Judge::default().judge(case).unwrap();
-    assert_eq!((judgement.verdict, judgement.rule.as_str()), (verdict, rule), "{case:?}: {}", judgement.why);
+    assert_eq!(
+        (judgement.verdict, judgement.rule.as_str()),
+        (verdict, rule),
+        "{case:?}: {}",
+        judgement.why
+    );
 }
 
 fn status(status: u16) -> String {
-    format!("System.Net.Http.HttpRequestException: Response status code does not indicate success: {status}.")
+    format!(
+        "System.Net.Http.HttpRequestException: Response status code does not indicate success: {status}."
+    )
 }
 
 #[test]
@@ -56,7 +69,14 @@ fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
         (504, 2, None, Verdict::Retry, "transient"),
     ] {
         let text = status(code);
-        decides(&Case { deadline, ..case(&text, attempts) }, verdict, rule);
+        decides(
+            &Case {
+                deadline,
+                ..case(&text, attempts)
+            },
+            verdict,
+            rule,
+        );
     }
 }
 
@@ -77,16 +97,34 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
         ("Payments.Capture", Some(NOW), Verdict::Compensate),
         ("Orders.Place", Some(NOW), Verdict::Quarantine),
     ] {
-        let case = Case { message_type: Some(message_type), deadline, ..case(&text, 1) };
-        assert_eq!(judge.judge(&case).unwrap().verdict, verdict, "{message_type} {deadline:?}");
+        let case = Case {
+            message_type: Some(message_type),
+            deadline,
+            ..case(&text, 1)
+        };
+        assert_eq!(
+            judge.judge(&case).unwrap().verdict,
+            verdict,
+            "{message_type} {deadline:?}"
+        );
     }
-    assert_eq!(judge.limits_for(Some("Payments.Capture")).same_error, 5, "what is not said stays");
+    assert_eq!(
+        judge.limits_for(Some("Payments.Capture")).same_error,
+        5,
+        "what is not said stays"
+    );
 }
 
 #[test]
 fn exhausted_attempts_do_not_change_the_verdict() {
-    let own = Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Retry) };
-    let judge = Judge { rules: vec![own], ..Judge::default() };
+    let own = Rule {
+        statuses: vec!["404".parse().unwrap()],
+        ..rule(Verdict::Retry)
+    };
+    let judge = Judge {
+        rules: vec![own],
+        ..Judge::default()
+    };
     for code in [503, 404] {
         let text = status(code);
         for (attempts, used_up) in [(7, false), (8, true), (100, true)] {
@@ -105,24 +143,43 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
     for (case, verdict, rule) in [
         (reason(3, "boom", 1), Verdict::Quarantine, "unreadable"),
         (reason(4, "", 1), Verdict::Quarantine, "unreadable"),
-        (reason(18, "seen too often", 1), Verdict::Quarantine, "unreadable"),
+        (
+            reason(18, "seen too often", 1),
+            Verdict::Quarantine,
+            "unreadable",
+        ),
         (reason(1, "", 3), Verdict::Retry, "transient"),
         (reason(2, "boom", 3), Verdict::Retry, "transient"),
         (reason(8, "slow down", 8), Verdict::Retry, "out-of-attempts"),
         (reason(6, "", 2), Verdict::Probe, "no-outcome"),
         (
-            reason(5, "it — last error: System.Text.Json.JsonException: '<' is invalid", 10),
+            reason(
+                5,
+                "it — last error: System.Text.Json.JsonException: '<' is invalid",
+                10,
+            ),
             Verdict::Quarantine,
             "unreadable",
         ),
-        (reason(5, "it, last error: System.TimeoutException: late", 10), Verdict::Retry, "out-of-attempts"),
+        (
+            reason(5, "it, last error: System.TimeoutException: late", 10),
+            Verdict::Retry,
+            "out-of-attempts",
+        ),
         (reason(0, "", 1), Verdict::Page, "unknown"),
         (
-            case("FluentValidation.ValidationException: Validation failed:", 1),
+            case(
+                "FluentValidation.ValidationException: Validation failed:",
+                1,
+            ),
             Verdict::Quarantine,
             "unreadable",
         ),
-        (case("System.TimeoutException: The operation has timed out.", 2), Verdict::Retry, "transient"),
+        (
+            case("System.TimeoutException: The operation has timed out.", 2),
+            Verdict::Retry,
+            "transient",
+        ),
         (
             case(
                 "Shop.SaveException: no\n ---> System.Net.Sockets.SocketException (111): Connection refused\n   at A.B()",
@@ -132,27 +189,47 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
             "transient",
         ),
         (
-            case("Npgsql.PostgresException (0x80004005): 40001: could not serialize access", 2),
+            case(
+                "Npgsql.PostgresException (0x80004005): 40001: could not serialize access",
+                2,
+            ),
             Verdict::Retry,
             "transient",
         ),
         (
-            case("Npgsql.PostgresException (0x80004005): 42P01: relation does not exist", 2),
+            case(
+                "Npgsql.PostgresException (0x80004005): 42P01: relation does not exist",
+                2,
+            ),
             Verdict::Page,
             "needs-repair",
         ),
         (
-            case("Npgsql.PostgresException (0x80004005): 57P03: the database system is starting up", 2),
+            case(
+                "Npgsql.PostgresException (0x80004005): 57P03: the database system is starting up",
+                2,
+            ),
             Verdict::Retry,
             "transient",
         ),
         (
-            case("Npgsql.PostgresException (0x80004005): 53100: could not extend file: No space left", 2),
+            case(
+                "Npgsql.PostgresException (0x80004005): 53100: could not extend file: No space left",
+                2,
+            ),
             Verdict::Retry,
             "transient",
         ),
-        (case("System.NullReferenceException: Object reference", 1), Verdict::Page, "unknown"),
-        (case("System.NullReferenceException: Object reference", 5), Verdict::Quarantine, "repeated"),
+        (
+            case("System.NullReferenceException: Object reference", 1),
+            Verdict::Page,
+            "unknown",
+        ),
+        (
+            case("System.NullReferenceException: Object reference", 5),
+            Verdict::Quarantine,
+            "repeated",
+        ),
         (case("boom", 4), Verdict::Page, "unknown"),
     ] {
         decides(&case, verdict, rule);
@@ -173,8 +250,14 @@ fn a_duplicate_is_never_poison() {
 
 #[test]
 fn an_at_most_once_message_is_never_retried() {
-    let own = Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Retry) };
-    let judge = Judge { rules: vec![own], ..Judge::default() };
+    let own = Rule {
+        statuses: vec!["404".parse().unwrap()],
+        ..rule(Verdict::Retry)
+    };
+    let judge = Judge {
+        rules: vec![own],
+        ..Judge::default()
+    };
     for (code, verdict) in [
         (503, Verdict::Probe),
         (408, Verdict::Probe),
@@ -183,7 +266,10 @@ fn an_at_most_once_message_is_never_retried() {
         (422, Verdict::Compensate),
     ] {
         let text = status(code);
-        let once = Case { once: true, ..case(&text, 1) };
+        let once = Case {
+            once: true,
+            ..case(&text, 1)
+        };
         assert_eq!(judge.judge(&once).unwrap().verdict, verdict, "{code}");
     }
 }
@@ -192,7 +278,10 @@ fn an_at_most_once_message_is_never_retried() {
 fn a_status_outranks_the_exception_and_the_reason() {
     let text = status(422);
     decides(
-        &Case { reason: Some(FailureReason::TRANSPORT_EXCEPTION), ..case(&text, 1) },
+        &Case {
+            reason: Some(FailureReason::TRANSPORT_EXCEPTION),
+            ..case(&text, 1)
+        },
         Verdict::Compensate,
         "rejected",
     );
@@ -207,26 +296,52 @@ fn a_breaker_decides_only_on_known_state() {
         (Breaker::HalfOpen, at(60), Verdict::Probe, "breaker-open"),
         (Breaker::Open(None), at(60), Verdict::Retry, "transient"),
         (Breaker::Open(at(30)), at(60), Verdict::Retry, "transient"),
-        (Breaker::Open(at(60)), at(60), Verdict::Quarantine, "breaker-open"),
+        (
+            Breaker::Open(at(60)),
+            at(60),
+            Verdict::Quarantine,
+            "breaker-open",
+        ),
         (Breaker::Open(at(90)), None, Verdict::Retry, "transient"),
     ] {
-        decides(&Case { breaker: Some(breaker), deadline, ..case(&text, 1) }, verdict, rule);
+        decides(
+            &Case {
+                breaker: Some(breaker),
+                deadline,
+                ..case(&text, 1)
+            },
+            verdict,
+            rule,
+        );
     }
 }
 
 #[test]
 fn what_has_not_failed_is_not_judged() {
     let judge = Judge::default();
-    let quiet = |attempts| Case { attempts: Some(attempts), ..Case::of(None, NOW) };
+    let quiet = |attempts| Case {
+        attempts: Some(attempts),
+        ..Case::of(None, NOW)
+    };
     assert_eq!(judge.judge(&quiet(7)), None);
     assert!(judge.tried(&quiet(7)).is_empty());
     decides(&quiet(8), Verdict::Probe, "no-outcome");
     assert_eq!(
-        judge.judge(&Case { reason: Some(FailureReason::UNKNOWN), ..quiet(1) }),
+        judge.judge(&Case {
+            reason: Some(FailureReason::UNKNOWN),
+            ..quiet(1)
+        }),
         None,
         "99 is a row's first value"
     );
-    decides(&Case { dead: true, ..quiet(0) }, Verdict::Page, "unknown");
+    decides(
+        &Case {
+            dead: true,
+            ..quiet(0)
+        },
+        Verdict::Page,
+        "unknown",
+    );
 }
 
 #[test]
@@ -234,17 +349,27 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
     let judge = Judge::default();
     let text = status(400);
     let fresh = case(&text, 1);
-    assert_eq!((judge.turns_at(&fresh), judge.repeats(&fresh)), (Some(4), false));
+    assert_eq!(
+        (judge.turns_at(&fresh), judge.repeats(&fresh)),
+        (Some(4), false)
+    );
     let again = Case { before: 4, ..fresh };
     assert_eq!(judge.judge(&again).unwrap().verdict, Verdict::Quarantine);
-    assert_eq!((judge.turns_at(&again), judge.repeats(&again)), (None, true));
+    assert_eq!(
+        (judge.turns_at(&again), judge.repeats(&again)),
+        (None, true)
+    );
     let passing = status(503);
     assert_eq!(
         judge.turns_at(&case(&passing, 1)),
         None,
         "a transient one is no poison however often it came"
     );
-    assert_eq!(judge.turns_at(&reason(0, "", 1)), None, "without a text nothing is the same");
+    assert_eq!(
+        judge.turns_at(&reason(0, "", 1)),
+        None,
+        "without a text nothing is the same"
+    );
 }
 
 fn rule(verdict: Verdict) -> Rule {
@@ -266,7 +391,10 @@ fn rules_of_the_configuration_come_first_and_all_their_conditions_hold() {
     let text = status(503);
     let own = || rule(Verdict::Page);
     let with = |rule: Rule, case: &Case<'_>| {
-        let judge = Judge { rules: vec![rule], ..Judge::default() };
+        let judge = Judge {
+            rules: vec![rule],
+            ..Judge::default()
+        };
         judge.judge(case).unwrap().rule == "own"
     };
     let payments = Case {
@@ -276,23 +404,126 @@ fn rules_of_the_configuration_come_first_and_all_their_conditions_hold() {
     };
     let signature = payments.signature.unwrap();
     for (rule, holds) in [
-        (Rule { message_types: vec!["Payments.*".parse().unwrap()], ..own() }, true),
-        (Rule { message_types: vec!["Orders.*".parse().unwrap()], ..own() }, false),
-        (Rule { statuses: vec!["503".parse().unwrap()], ..own() }, true),
-        (Rule { statuses: vec!["4xx".parse().unwrap(), "5xx".parse().unwrap()], ..own() }, true),
-        (Rule { statuses: vec!["4xx".parse().unwrap()], ..own() }, false),
-        (Rule { reasons: vec![FailureReason::THROTTLED], ..own() }, true),
-        (Rule { reasons: vec![FailureReason::NONE], ..own() }, false),
-        (Rule { exceptions: vec!["HttpRequest*".parse().unwrap()], ..own() }, true),
-        (Rule { exceptions: vec!["System.Net.Http.*".parse().unwrap()], ..own() }, true),
-        (Rule { exceptions: vec!["Shop.*".parse().unwrap()], ..own() }, false),
-        (Rule { error_contains: vec!["indicate".to_owned()], ..own() }, true),
-        (Rule { error_contains: vec!["Indicate".to_owned()], ..own() }, false),
-        (Rule { error_matches: vec![r"success: 5\d\d".parse().unwrap()], ..own() }, true),
-        (Rule { error_matches: vec!["^success".parse().unwrap()], ..own() }, false),
-        (Rule { signatures: vec![signature], ..own() }, true),
-        (Rule { signatures: vec!["0000000000000000".parse().unwrap()], ..own() }, false),
-        (Rule { statuses: vec!["503".parse().unwrap()], reasons: vec![FailureReason::NONE], ..own() }, false),
+        (
+            Rule {
+                message_types: vec!["Payments.*".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                message_types: vec!["Orders.*".parse().unwrap()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                statuses: vec!["503".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                statuses: vec!["4xx".parse().unwrap(), "5xx".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                statuses: vec!["4xx".parse().unwrap()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                reasons: vec![FailureReason::THROTTLED],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                reasons: vec![FailureReason::NONE],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                exceptions: vec!["HttpRequest*".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                exceptions: vec!["System.Net.Http.*".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                exceptions: vec!["Shop.*".parse().unwrap()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                error_contains: vec!["indicate".to_owned()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                error_contains: vec!["Indicate".to_owned()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                error_matches: vec![r"success: 5\d\d".parse().unwrap()],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                error_matches: vec!["^success".parse().unwrap()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                signatures: vec![signature],
+                ..own()
+            },
+            true,
+        ),
+        (
+            Rule {
+                signatures: vec!["0000000000000000".parse().unwrap()],
+                ..own()
+            },
+            false,
+        ),
+        (
+            Rule {
+                statuses: vec!["503".parse().unwrap()],
+                reasons: vec![FailureReason::NONE],
+                ..own()
+            },
+            false,
+        ),
     ] {
         assert!(!rule.is_empty());
         assert_eq!(with(rule.clone(), &payments), holds, "{rule:?}");
@@ -302,18 +533,27 @@ fn rules_of_the_configuration_come_first_and_all_their_conditions_hold() {
 #[test]
 fn a_rule_that_says_retry_ends_at_the_deadline() {
     let judge = Judge {
-        rules: vec![Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Retry) }],
+        rules: vec![Rule {
+            statuses: vec!["404".parse().unwrap()],
+            ..rule(Verdict::Retry)
+        }],
         ..Judge::default()
     };
     let text = status(404);
-    let late = Case { deadline: Some(NOW), ..case(&text, 1) };
+    let late = Case {
+        deadline: Some(NOW),
+        ..case(&text, 1)
+    };
     assert_eq!(judge.judge(&late).unwrap().verdict, Verdict::Quarantine);
 }
 
 #[test]
 fn rules_are_listed_up_to_the_deciding_one() {
     let judge = Judge {
-        rules: vec![Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Page) }],
+        rules: vec![Rule {
+            statuses: vec!["404".parse().unwrap()],
+            ..rule(Verdict::Page)
+        }],
         ..Judge::default()
     };
     let text = status(503);
@@ -322,21 +562,36 @@ fn rules_are_listed_up_to_the_deciding_one() {
     assert_eq!(names.first(), Some(&"own"));
     assert_eq!(names.last(), Some(&"transient"));
     assert_eq!(tried[0].about, "different status");
-    assert_eq!(tried.iter().filter(|tried| tried.judgement.is_some()).count(), 1);
+    assert_eq!(
+        tried
+            .iter()
+            .filter(|tried| tried.judgement.is_some())
+            .count(),
+        1
+    );
 }
 
 #[test]
 fn a_number_is_a_status_only_where_it_is_called_one() {
     for (text, expected) in [
-        ("Response status code does not indicate success: 503 (Service Unavailable).", Some(503)),
-        ("The remote server returned an error: (400) Bad Request.", Some(400)),
+        (
+            "Response status code does not indicate success: 503 (Service Unavailable).",
+            Some(503),
+        ),
+        (
+            "The remote server returned an error: (400) Bad Request.",
+            Some(400),
+        ),
         ("HTTP 429: slow down", Some(429)),
         ("HTTP/1.1 502", Some(502)),
         ("StatusCode: 404, ReasonPhrase: 'x'", Some(404)),
         ("status=\"422\"", Some(422)),
         ("the status code is 409", Some(409)),
         ("payment answered 402 Payment Required", Some(402)),
-        ("Grpc.Core.RpcException: Status(StatusCode=\"Unavailable\", Detail=\"x\")", Some(503)),
+        (
+            "Grpc.Core.RpcException: Status(StatusCode=\"Unavailable\", Detail=\"x\")",
+            Some(503),
+        ),
         ("order 503 was refused", None),
         ("503", None),
         ("status 5031", None),
@@ -353,7 +608,10 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
             "Shop.A: status 500\n ---> Shop.BException: status code 404\n   at A.B()\n   --- End of inner exception stack trace ---",
             Some(404),
         ),
-        ("Shop.AException: status 500\n ---> Shop.BException: no\n   at A.B()", Some(500)),
+        (
+            "Shop.AException: status 500\n ---> Shop.BException: no\n   at A.B()",
+            Some(500),
+        ),
     ] {
         assert_eq!(Case::of(Some(text), NOW).status, expected, "{text}");
     }
@@ -389,23 +647,44 @@ proptest! {
 
 #[test]
 fn a_denied_message_needs_a_person_even_if_its_error_looks_transient() {
-    for reason in [FailureReason::RECEPTOR_DENIED, FailureReason::RECEPTOR_QUARANTINED] {
+    for reason in [
+        FailureReason::RECEPTOR_DENIED,
+        FailureReason::RECEPTOR_QUARANTINED,
+    ] {
         let error = Some("System.TimeoutException: timed out");
-        let case = Case { reason: Some(reason), ..Case::of(error, Instant::NegInfinity) };
-        assert_eq!(first_built_in(&case), (Verdict::Page, "needs-repair".to_owned()), "{reason}");
+        let case = Case {
+            reason: Some(reason),
+            ..Case::of(error, Instant::NegInfinity)
+        };
+        assert_eq!(
+            first_built_in(&case),
+            (Verdict::Page, "needs-repair".to_owned()),
+            "{reason}"
+        );
     }
 }
 
 #[test]
 fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
-    let case = Case::of(Some("EventBodyMissing: event 0190a000"), Instant::NegInfinity);
-    assert_eq!(first_built_in(&case), (Verdict::Quarantine, "event-body-missing".to_owned()));
-    let case =
-        Case { reason: Some(FailureReason::from_i32(30)), ..Case::of(Some("boom"), Instant::NegInfinity) };
+    let case = Case::of(
+        Some("EventBodyMissing: event 0190a000"),
+        Instant::NegInfinity,
+    );
+    assert_eq!(
+        first_built_in(&case),
+        (Verdict::Quarantine, "event-body-missing".to_owned())
+    );
+    let case = Case {
+        reason: Some(FailureReason::from_i32(30)),
+        ..Case::of(Some("boom"), Instant::NegInfinity)
+    };
     assert_eq!(first_built_in(&case).1, "unknown");
 }
 
 fn first_built_in(case: &Case<'_>) -> (Verdict, String) {
-    let found = rules::RULES.iter().find_map(|rule| rule.tried(case, Limits::default()).judgement).unwrap();
+    let found = rules::RULES
+        .iter()
+        .find_map(|rule| rule.tried(case, Limits::default()).judgement)
+        .unwrap();
     (found.verdict, found.rule)
 }

@@ -36,7 +36,9 @@ impl Repair {
     }
 
     pub fn named(name: &str) -> Option<Self> {
-        [Self::Compensate, Self::Complete].into_iter().find(|repair| repair.name() == name)
+        [Self::Compensate, Self::Complete]
+            .into_iter()
+            .find(|repair| repair.name() == name)
     }
 }
 
@@ -62,7 +64,13 @@ pub struct Key {
 impl Key {
     /// The idempotency key, which is the same for every operator and every try.
     pub fn id(&self) -> Uuid {
-        let parts = [&self.service, &self.saga, &self.saga_id, &self.invariant, self.repair.name()];
+        let parts = [
+            &self.service,
+            &self.saga,
+            &self.saga_id,
+            &self.invariant,
+            self.repair.name(),
+        ];
         let mut digest = Sha256::new();
         for part in parts {
             // The length prefix keeps different keys from hashing the same bytes.
@@ -111,7 +119,10 @@ impl State {
 
     /// Whether the repair may still be under way, or has work left.
     pub const fn is_open(self) -> bool {
-        matches!(self, Self::Started | Self::Made | Self::Unknown | Self::CompensationFailed)
+        matches!(
+            self,
+            Self::Started | Self::Made | Self::Unknown | Self::CompensationFailed
+        )
     }
 }
 
@@ -220,8 +231,12 @@ impl Definition {
     /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not known to be overdue.
     pub fn overdue(&self, saga: &Saga, now: Instant) -> Option<Instant> {
         let judgement = self.judge(saga, now)?;
-        let age = judgement.reasons.into_iter().find(|reason| reason.test == Test::Age)?;
-        age.since.filter(|since| since.saturating_add(self.settle) < now)
+        let age = judgement
+            .reasons
+            .into_iter()
+            .find(|reason| reason.test == Test::Age)?;
+        age.since
+            .filter(|since| since.saturating_add(self.settle) < now)
     }
 
     /// Proposes what the policy asks for, given these answers. `overdue` means that the saga is past its deadline and
@@ -239,14 +254,21 @@ impl Definition {
                 return human("its compensation failed and must be finished manually");
             }
             Standing::Unknown => return human("can't tell whether it has ended"),
-            _ if replies.is_empty() => return human("it has no probes, so nothing can be verified"),
+            _ if replies.is_empty() => {
+                return human("it has no probes, so nothing can be verified");
+            }
             _ => {}
         }
         let silent = replies.iter().find_map(|reply| {
             let why = reply.answer.why()?;
-            Some(Proposal::Wait(format!("{} is inconclusive: {why}", reply.probe)))
+            Some(Proposal::Wait(format!(
+                "{} is inconclusive: {why}",
+                reply.probe
+            )))
         });
-        let nothing_left = replies.iter().all(|reply| reply.answer == Answer::NotDurable);
+        let nothing_left = replies
+            .iter()
+            .all(|reply| reply.answer == Answer::NotDurable);
         // A second compensation while the saga's own is running could undo things twice.
         match (standing, &silent) {
             (Standing::Compensating, Some(silent)) => return silent.clone(),
@@ -286,7 +308,9 @@ impl Definition {
 pub fn unproved(replies: &[ParticipantAnswer]) -> Option<&Answer> {
     let answers = || replies.iter().map(|reply| &reply.answer);
     let doubtful = |answer: &&Answer| **answer != Answer::Durable { unique: true };
-    answers().find(|answer| **answer == Answer::NotDurable).or_else(|| answers().find(doubtful))
+    answers()
+        .find(|answer| **answer == Answer::NotDurable)
+        .or_else(|| answers().find(doubtful))
 }
 
 /// The result of a repair's call, before any probe.
@@ -325,7 +349,10 @@ pub fn judge(
         Repair::Complete => reply.answer == Answer::Durable { unique: true },
     };
     let names = |replies: Vec<&ParticipantAnswer>| {
-        replies.into_iter().map(|reply| reply.probe.clone()).collect::<Vec<_>>()
+        replies
+            .into_iter()
+            .map(|reply| reply.probe.clone())
+            .collect::<Vec<_>>()
     };
     let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
         replies.iter().partition(is_expected);
@@ -346,7 +373,12 @@ pub fn judge(
         None => remains.push("the saga itself, which cannot be read".to_owned()),
     }
     if remains.is_empty() && !replies.is_empty() {
-        return Result { state: State::Done, undone, remains, why: None };
+        return Result {
+            state: State::Done,
+            undone,
+            remains,
+            why: None,
+        };
     }
     let failed = match repair {
         Repair::Compensate => State::CompensationFailed,
@@ -359,7 +391,12 @@ pub fn judge(
         Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
         Effect::Unknown(why) => (State::Unknown, why.clone()),
     };
-    Result { state, undone, remains, why: Some(why) }
+    Result {
+        state,
+        undone,
+        remains,
+        why: Some(why),
+    }
 }
 
 /// Whether a repair's settle time has passed.

@@ -36,14 +36,24 @@ pub(super) fn silent(target: &ConnectTarget, limit: Duration) -> Error {
 pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Error {
     unavailable(target, "the host name could not be resolved")
         .because(cause)
-        .hint(format!("check the host, which came from {}", target.server.host.origin))
+        .hint(format!(
+            "check the host, which came from {}",
+            target.server.host.origin
+        ))
 }
 
 /// The server answered, but does not match `target_session_attrs`.
-pub(super) fn unwanted(target: &ConnectTarget, standing: &str, wanted: &Sourced<WantedServer>) -> Error {
+pub(super) fn unwanted(
+    target: &ConnectTarget,
+    standing: &str,
+    wanted: &Sourced<WantedServer>,
+) -> Error {
     unavailable(
         target,
-        &format!("the server {standing}, which doesn't match target_session_attrs={}", wanted.value),
+        &format!(
+            "the server {standing}, which doesn't match target_session_attrs={}",
+            wanted.value
+        ),
     )
     .hint(format!(
         "list the other servers too, or change target_session_attrs, which came from {}",
@@ -54,13 +64,21 @@ pub(super) fn unwanted(target: &ConnectTarget, standing: &str, wanted: &Sourced<
 /// Combines the failures of all servers into one error.
 pub(super) fn all(failures: Vec<Error>) -> Error {
     let mut failures = failures.into_iter();
-    let Some(first) = failures.next() else { return Error::bug("no server was tried") };
+    let Some(first) = failures.next() else {
+        return Error::bug("no server was tried");
+    };
     let others: Vec<Error> = failures.collect();
     if others.is_empty() {
         return first;
     }
-    let messages: Vec<_> = std::iter::once(&first).chain(&others).map(Error::with_causes).collect();
-    let hints = first.hints().iter().chain(others.iter().flat_map(Error::hints));
+    let messages: Vec<_> = std::iter::once(&first)
+        .chain(&others)
+        .map(Error::with_causes)
+        .collect();
+    let hints = first
+        .hints()
+        .iter()
+        .chain(others.iter().flat_map(Error::hints));
     let mut shown: Vec<&String> = Vec::new();
     for hint in hints {
         if !shown.contains(&hint) {
@@ -72,7 +90,10 @@ pub(super) fn all(failures: Vec<Error>) -> Error {
 }
 
 fn unavailable(target: &ConnectTarget, what: &str) -> Error {
-    Error::new(ExitStatus::Unavailable, format!("cannot connect to {target}: {what}"))
+    Error::new(
+        ExitStatus::Unavailable,
+        format!("cannot connect to {target}: {what}"),
+    )
 }
 
 /// Exit code 8, a message that names the target, the server's or system's own words as cause, and a hint.
@@ -133,7 +154,10 @@ impl Explanation {
 }
 
 fn explanation(what: impl Into<String>) -> Explanation {
-    Explanation { what: what.into(), hints: Vec::new() }
+    Explanation {
+        what: what.into(),
+        hints: Vec::new(),
+    }
 }
 
 fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explanation {
@@ -206,13 +230,21 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
 fn wrong_password(target: &ConnectTarget) -> Explanation {
     let user = &target.user.value;
     match &target.server.password {
-        Some(password) => explanation(format!("authentication failed for user {user}"))
-            .hint(format!("check the user and the password, which came from {}", password.origin)),
-        None => target.notes.iter().filter(|note| note.contains("password file")).fold(
-            explanation(format!("user {user} needs a password, but none was found"))
-                .hint("set PGPASSWORD, or add a line to ~/.pgpass"),
-            |explained, note| explained.hint(format!("note that {note}")),
-        ),
+        Some(password) => {
+            explanation(format!("authentication failed for user {user}")).hint(format!(
+                "check the user and the password, which came from {}",
+                password.origin
+            ))
+        }
+        None => target
+            .notes
+            .iter()
+            .filter(|note| note.contains("password file"))
+            .fold(
+                explanation(format!("user {user} needs a password, but none was found"))
+                    .hint("set PGPASSWORD, or add a line to ~/.pgpass"),
+                |explained, note| explained.hint(format!("note that {note}")),
+            ),
     }
 }
 
@@ -220,7 +252,8 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
     let host = &target.server.host;
     let check_host = || match (&host.origin, &target.server.port.origin) {
         (Origin::Default, Origin::Default) => {
-            "no database was specified; use --database-url, --profile or WHIZBANG_DATABASE_URL".to_owned()
+            "no database was specified; use --database-url, --profile or WHIZBANG_DATABASE_URL"
+                .to_owned()
         }
         (host, port) if host == port => format!("check the host and port, which came from {host}"),
         (host, port) => format!("check the host and port, which came from {host} and {port}"),
@@ -230,15 +263,19 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
         (ErrorKind::NotFound, Host::Socket(folder)) => {
             explanation(format!("there is no socket in {}", folder.display())).hint(check_host())
         }
-        (ErrorKind::PermissionDenied, Host::Socket(_)) => explanation("permission denied for the socket")
-            .hint("run as a user with access to it, or connect over TCP"),
+        (ErrorKind::PermissionDenied, Host::Socket(_)) => {
+            explanation("permission denied for the socket")
+                .hint("run as a user with access to it, or connect over TCP")
+        }
         (ErrorKind::ConnectionRefused, _) => explanation("nothing is listening at that address")
             .hint(check_host())
             .hint("check that the server is running"),
         (ErrorKind::TimedOut, _) => explanation("the connection timed out").hint(check_host()),
-        (ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown, _) => {
-            explanation("the host cannot be reached").hint("check your network, VPN and the host name")
-        }
+        (
+            ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown,
+            _,
+        ) => explanation("the host cannot be reached")
+            .hint("check your network, VPN and the host name"),
         (
             ErrorKind::ConnectionReset
             | ErrorKind::ConnectionAborted
@@ -257,7 +294,11 @@ fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explana
         Host::Tcp(name) => name.clone(),
         Host::Socket(_) => "localhost".to_owned(),
     };
-    let kind = if name.parse::<IpAddr>().is_ok() { "IP" } else { "DNS" };
+    let kind = if name.parse::<IpAddr>().is_ok() {
+        "IP"
+    } else {
+        "DNS"
+    };
     explained
         .hint(format!(
             "create a new certificate in the server's data directory: `openssl req -x509 -key server.key \
@@ -275,21 +316,29 @@ fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explana
 fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
     let mode = target.effective_sslmode();
     if message.contains("does not support TLS") {
-        return explanation(format!("the server doesn't support TLS, which is required by sslmode {mode}"))
-            .hint("enable TLS on the server; a weaker sslmode would send everything unencrypted");
+        return explanation(format!(
+            "the server doesn't support TLS, which is required by sslmode {mode}"
+        ))
+        .hint("enable TLS on the server; a weaker sslmode would send everything unencrypted");
     }
     if message.contains("UnsupportedCertVersion") {
         let Server { host, port, .. } = &target.server;
-        let tunnel = format!("ssh -N -L 6543:localhost:{} {}", port.value, quote(&host.value.to_string()));
-        let explained = explanation("the server has an X.509 version 1 certificate, which is not supported");
+        let tunnel = format!(
+            "ssh -N -L 6543:localhost:{} {}",
+            port.value,
+            quote(&host.value.to_string())
+        );
+        let explained =
+            explanation("the server has an X.509 version 1 certificate, which is not supported");
         return better_certificate(target, explained).hint(format!(
             "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and connect to \
              localhost, port 6543, with sslmode=disable"
         ));
     }
     if message.contains("CaUsedAsEndEntity") {
-        let explained =
-            explanation("the server presented a CA certificate, which is not valid as a server certificate");
+        let explained = explanation(
+            "the server presented a CA certificate, which is not valid as a server certificate",
+        );
         return better_certificate(target, explained);
     }
     if message.contains("UnknownIssuer") {
@@ -308,5 +357,6 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         return explanation("the server's certificate has expired or is not yet valid")
             .hint("renew it, or check this machine's clock");
     }
-    explanation("the TLS handshake failed").hint("check the certificates on both sides and the server's log")
+    explanation("the TLS handshake failed")
+        .hint("check the certificates on both sides and the server's log")
 }

@@ -39,7 +39,12 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         .username(&target.user.value)
         .database(&target.database.value)
         // An empty password is what sqlx sends if there is none.
-        .password(server.password.as_ref().map_or("", |password| password.value.reveal()))
+        .password(
+            server
+                .password
+                .as_ref()
+                .map_or("", |password| password.value.reveal()),
+        )
         .ssl_mode(ssl_mode(target.effective_sslmode()))
         .application_name(APPLICATION_NAME)
         // Unnamed statements only: a pooler in transaction mode loses named ones.
@@ -64,9 +69,9 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         Some(RootCertificates::System) | None => options.ssl_root_cert_from_pem(Vec::new()),
     };
     let options = match (&target.client_certificate, &target.client_key) {
-        (Some(certificate), Some(key)) => {
-            options.ssl_client_cert(&certificate.value).ssl_client_key(&key.value)
-        }
+        (Some(certificate), Some(key)) => options
+            .ssl_client_cert(&certificate.value)
+            .ssl_client_key(&key.value),
         _ => options,
     };
     match &target.server_options {
@@ -113,12 +118,19 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
             Ok(mut opened) => match server_role(&mut opened, limit).await {
                 Ok(server_role) if server_role.suits(wanted.value) => return Ok(opened),
                 Ok(_)
-                    if matches!(wanted.value, WantedServer::PreferStandby | WantedServer::PreferPrimary) =>
+                    if matches!(
+                        wanted.value,
+                        WantedServer::PreferStandby | WantedServer::PreferPrimary
+                    ) =>
                 {
                     spare = spare.or(Some(opened))
                 }
                 Ok(server_role) => {
-                    failures.push(failure::unwanted(&opened.target, server_role.name(), wanted));
+                    failures.push(failure::unwanted(
+                        &opened.target,
+                        server_role.name(),
+                        wanted,
+                    ));
                     // A failure to close the connection is harmless.
                     let _ = opened.connection.close().await;
                 }
@@ -142,21 +154,26 @@ enum ConnectFailure {
 /// Tries the addresses of the target's only server one after the other.
 async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, ConnectFailure> {
     let silent = || ConnectFailure::Away(failure::silent(target, limit));
-    let looked_up = tokio::time::timeout(limit, addresses(target)).await.map_err(|_| silent())?;
-    let mut places = looked_up.map_err(|cause| ConnectFailure::Away(failure::unknown_host(target, cause)))?;
+    let looked_up = tokio::time::timeout(limit, addresses(target))
+        .await
+        .map_err(|_| silent())?;
+    let mut places =
+        looked_up.map_err(|cause| ConnectFailure::Away(failure::unknown_host(target, cause)))?;
     if target.shuffled.value {
         shuffle(&mut places);
     }
     let mut last = None;
     for target in places {
-        last = Some(match tokio::time::timeout(limit, options(&target).connect()).await {
-            Ok(Ok(connection)) => return Ok(Opened { connection, target }),
-            Ok(Err(cause)) if failure::is_final(&cause) => {
-                return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
-            }
-            Ok(Err(cause)) => ConnectFailure::Away(failure::explain(&target, cause)),
-            Err(_) => silent(),
-        });
+        last = Some(
+            match tokio::time::timeout(limit, options(&target).connect()).await {
+                Ok(Ok(connection)) => return Ok(Opened { connection, target }),
+                Ok(Err(cause)) if failure::is_final(&cause) => {
+                    return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
+                }
+                Ok(Err(cause)) => ConnectFailure::Away(failure::explain(&target, cause)),
+                Err(_) => silent(),
+            },
+        );
     }
     Err(last.unwrap_or_else(silent))
 }
@@ -172,7 +189,9 @@ async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
         return Ok(vec![target.clone().at(address)]);
     }
     let found = tokio::net::lookup_host((name.as_str(), server.port.value)).await?;
-    Ok(found.map(|address| target.clone().at(address.ip())).collect())
+    Ok(found
+        .map(|address| target.clone().at(address.ip()))
+        .collect())
 }
 
 /// Each `RandomState` has different keys, which is random enough to spread connections.
@@ -208,10 +227,14 @@ impl ServerRole {
 
 async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole> {
     let ask = sqlx::raw_sql(sqlx::AssertSqlSafe(STANDING.text())).fetch_one(&mut opened.connection);
-    let answer =
-        tokio::time::timeout(limit, ask).await.map_err(|_| failure::silent(&opened.target, limit))?;
+    let answer = tokio::time::timeout(limit, ask)
+        .await
+        .map_err(|_| failure::silent(&opened.target, limit))?;
     let read = |row: sqlx::postgres::PgRow| {
-        Ok(ServerRole { standby: row.try_get("standby")?, read_only: row.try_get("read_only")? })
+        Ok(ServerRole {
+            standby: row.try_get("standby")?,
+            read_only: row.try_get("read_only")?,
+        })
     };
     answer
         .and_then(read)

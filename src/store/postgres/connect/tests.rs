@@ -10,16 +10,32 @@ use crate::error::ExitStatus;
 use crate::settings::{Env, SettingsFlags, resolve};
 
 fn target(url: &str) -> ConnectTarget {
-    let flags = SettingsFlags { database_url: Some(url.to_owned()), ..SettingsFlags::default() };
-    resolve(&flags, &Env::empty().with_os_user("ann")).unwrap().target
+    let flags = SettingsFlags {
+        database_url: Some(url.to_owned()),
+        ..SettingsFlags::default()
+    };
+    resolve(&flags, &Env::empty().with_os_user("ann"))
+        .unwrap()
+        .target
 }
 
 async fn failure_of(url: &str, limit: Duration) -> Error {
     let target = target(url);
-    let Err(error) = open(&target, limit).await else { panic!("{url} was opened") };
-    assert!(error.to_string().starts_with(&format!("cannot connect to {target}: ")), "{error}");
+    let Err(error) = open(&target, limit).await else {
+        panic!("{url} was opened")
+    };
+    assert!(
+        error
+            .to_string()
+            .starts_with(&format!("cannot connect to {target}: ")),
+        "{error}"
+    );
     assert!(!error.hints().is_empty(), "{error}");
-    let told = format!("{error} {:?} {:?}", error.source().map(ToString::to_string), error.hints());
+    let told = format!(
+        "{error} {:?} {:?}",
+        error.source().map(ToString::to_string),
+        error.hints()
+    );
     assert!(!told.contains("s3cret"), "{told}");
     error
 }
@@ -41,7 +57,12 @@ async fn answering(answer: Vec<u8>) -> u16 {
 
 fn error_response(sqlstate: &str, message: &str) -> Vec<u8> {
     let mut body = Vec::new();
-    for (field, value) in [(b'S', "FATAL"), (b'V', "FATAL"), (b'C', sqlstate), (b'M', message)] {
+    for (field, value) in [
+        (b'S', "FATAL"),
+        (b'V', "FATAL"),
+        (b'C', sqlstate),
+        (b'M', message),
+    ] {
         body.push(field);
         body.extend(value.as_bytes());
         body.push(0);
@@ -57,28 +78,90 @@ fn error_response(sqlstate: &str, message: &str) -> Vec<u8> {
 async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
     let mut messages = std::collections::HashSet::new();
     for (sqlstate, message, expected) in [
-        ("28P01", "password authentication failed for user \"ann\"", "authentication failed for user ann"),
-        ("28000", "role \"ann\" does not exist", "user ann is not allowed to log in"),
-        ("28000", "no pg_hba.conf entry for host \"::1\", user \"ann\"", "pg_hba.conf does not allow"),
-        ("28000", "connection requires a valid client certificate", "requires a client certificate"),
-        ("28000", "Peer authentication failed for user \"ann\"", "the current OS user"),
-        ("3D000", "database \"x\" does not exist", "database x does not exist"),
-        ("53300", "sorry, too many clients already", "the server has no free connections"),
-        ("57P03", "the database system is starting up", "starting up or recovering"),
-        ("57P03", "the database system is shutting down", "is shutting down"),
-        ("57P01", "terminating connection due to administrator command", "ended the session"),
-        ("42501", "permission denied for database \"x\"", "is not allowed to connect to database x"),
-        ("08P01", "no such database: x", "the pooler does not recognize the database"),
-        ("08P01", "unsupported startup parameter: options", "the pooler rejected a session setting"),
-        ("42704", "unrecognized configuration parameter \"x\"", "the server rejected a session setting"),
+        (
+            "28P01",
+            "password authentication failed for user \"ann\"",
+            "authentication failed for user ann",
+        ),
+        (
+            "28000",
+            "role \"ann\" does not exist",
+            "user ann is not allowed to log in",
+        ),
+        (
+            "28000",
+            "no pg_hba.conf entry for host \"::1\", user \"ann\"",
+            "pg_hba.conf does not allow",
+        ),
+        (
+            "28000",
+            "connection requires a valid client certificate",
+            "requires a client certificate",
+        ),
+        (
+            "28000",
+            "Peer authentication failed for user \"ann\"",
+            "the current OS user",
+        ),
+        (
+            "3D000",
+            "database \"x\" does not exist",
+            "database x does not exist",
+        ),
+        (
+            "53300",
+            "sorry, too many clients already",
+            "the server has no free connections",
+        ),
+        (
+            "57P03",
+            "the database system is starting up",
+            "starting up or recovering",
+        ),
+        (
+            "57P03",
+            "the database system is shutting down",
+            "is shutting down",
+        ),
+        (
+            "57P01",
+            "terminating connection due to administrator command",
+            "ended the session",
+        ),
+        (
+            "42501",
+            "permission denied for database \"x\"",
+            "is not allowed to connect to database x",
+        ),
+        (
+            "08P01",
+            "no such database: x",
+            "the pooler does not recognize the database",
+        ),
+        (
+            "08P01",
+            "unsupported startup parameter: options",
+            "the pooler rejected a session setting",
+        ),
+        (
+            "42704",
+            "unrecognized configuration parameter \"x\"",
+            "the server rejected a session setting",
+        ),
     ] {
         let port = answering(error_response(sqlstate, message)).await;
         let url = format!("postgres://ann:s3cret@127.0.0.1:{port}/x?sslmode=disable");
         let error = failure_of(&url, Duration::from_secs(5)).await;
         assert_eq!(error.status(), ExitStatus::Unavailable);
         assert!(error.to_string().contains(expected), "{error}");
-        assert!(error.source().unwrap().to_string().contains(message), "the server's words are the cause");
-        assert!(messages.insert(error.to_string()), "said of two different things: {error}");
+        assert!(
+            error.source().unwrap().to_string().contains(message),
+            "the server's words are the cause"
+        );
+        assert!(
+            messages.insert(error.to_string()),
+            "said of two different things: {error}"
+        );
     }
 }
 
@@ -87,22 +170,44 @@ async fn a_missing_password_is_distinguished_from_a_wrong_one() {
     let port = answering(error_response("28P01", "password authentication failed")).await;
     let url = format!("postgres://127.0.0.1:{port}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_secs(5)).await;
-    assert!(error.to_string().contains("needs a password, but none was found"), "{error}");
+    assert!(
+        error
+            .to_string()
+            .contains("needs a password, but none was found"),
+        "{error}"
+    );
     assert!(error.hints()[0].contains("~/.pgpass"));
 }
 
 #[tokio::test]
 async fn unreachable_and_non_postgres_servers_are_explained() {
     let second = Duration::from_secs(5);
-    let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
+    let free = TcpListener::bind("127.0.0.1:0")
+        .await
+        .unwrap()
+        .local_addr()
+        .unwrap()
+        .port();
     let web = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
     let plain = answering(b"N".to_vec()).await;
     let silent = answering(Vec::new()).await;
     for (url, expected) in [
-        (format!("postgres://127.0.0.1:{free}/x"), "nothing is listening at that address"),
-        ("postgres:///x?host=/nonexistent".to_owned(), "there is no socket in /nonexistent"),
-        ("postgres://no-such-host.invalid/x".to_owned(), "name could not be resolved"),
-        (format!("postgres://127.0.0.1:{web}/x"), "the server is not PostgreSQL"),
+        (
+            format!("postgres://127.0.0.1:{free}/x"),
+            "nothing is listening at that address",
+        ),
+        (
+            "postgres:///x?host=/nonexistent".to_owned(),
+            "there is no socket in /nonexistent",
+        ),
+        (
+            "postgres://no-such-host.invalid/x".to_owned(),
+            "name could not be resolved",
+        ),
+        (
+            format!("postgres://127.0.0.1:{web}/x"),
+            "the server is not PostgreSQL",
+        ),
         (
             format!("postgres://127.0.0.1:{plain}/x?sslmode=require"),
             "doesn't support TLS, which is required by sslmode require",
@@ -115,14 +220,18 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
     let begun = std::time::Instant::now();
     let url = format!("postgres://127.0.0.1:{silent}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_millis(200)).await;
-    assert!(error.to_string().contains("no response within 200ms"), "{error}");
+    assert!(
+        error.to_string().contains("no response within 200ms"),
+        "{error}"
+    );
     assert!(begun.elapsed() < second);
 }
 
 #[test]
 fn sqlx_gets_the_target_and_nothing_else() {
-    let target =
-        target("postgres://bob:pw@db:5433/orders?sslmode=allow&options=-c%20search_path%3Da,%5C%20b");
+    let target = target(
+        "postgres://bob:pw@db:5433/orders?sslmode=allow&options=-c%20search_path%3Da,%5C%20b",
+    );
     let options = options(&target);
     assert_eq!(options.get_host(), "db");
     assert_eq!(options.get_port(), 5433);
@@ -145,16 +254,37 @@ fn the_process_s_own_variables_do_not_count() {
     if std::env::var_os(CHILD).is_some() {
         let debug = format!("{:?}", options(&target("postgres://")));
         assert!(!debug.contains("evil"), "{debug}");
-        assert!(debug.contains("port: 5432") && debug.contains("ssl_mode: Prefer"), "{debug}");
+        assert!(
+            debug.contains("port: 5432") && debug.contains("ssl_mode: Prefer"),
+            "{debug}"
+        );
         return;
     }
-    let names = ["PGHOST", "PGHOSTADDR", "PGUSER", "PGPASSWORD", "PGDATABASE", "PGAPPNAME", "PGSSLROOTCERT"];
+    let names = [
+        "PGHOST",
+        "PGHOSTADDR",
+        "PGUSER",
+        "PGPASSWORD",
+        "PGDATABASE",
+        "PGAPPNAME",
+        "PGSSLROOTCERT",
+    ];
     let output = std::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "store::postgres::connect::tests::the_process_s_own_variables_do_not_count"])
+        .args([
+            "--exact",
+            "store::postgres::connect::tests::the_process_s_own_variables_do_not_count",
+        ])
         .envs(names.map(|name| (name, "evil")))
-        .envs([("PGPORT", "666"), ("PGSSLMODE", "verify-full"), (CHILD, "1")])
+        .envs([
+            ("PGPORT", "666"),
+            ("PGSSLMODE", "verify-full"),
+            (CHILD, "1"),
+        ])
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && stdout.contains("1 passed"), "{stdout}");
+    assert!(
+        output.status.success() && stdout.contains("1 passed"),
+        "{stdout}"
+    );
 }

@@ -73,9 +73,13 @@ pub struct Canary {
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
-    let find = statement(CANARY_CANDIDATES).bind(tx.operation_id()).bind(ERROR_TEXT);
+    let find = statement(CANARY_CANDIDATES)
+        .bind(tx.operation_id())
+        .bind(ERROR_TEXT);
     tx.each("look for a canary", find, |row: Candidate| {
-        let found = by_signature.entry(row.text.as_deref().and_then(signature)).or_default();
+        let found = by_signature
+            .entry(row.text.as_deref().and_then(signature))
+            .or_default();
         if found.len() < count {
             found.push(row.ordinal);
         }
@@ -84,25 +88,38 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     let mut chosen: Vec<i32> = Vec::new();
     let most = by_signature.values().map(Vec::len).max().unwrap_or(0);
     for nth in 0..most {
-        chosen.extend(by_signature.values().filter_map(|ordinals| ordinals.get(nth).copied()));
+        chosen.extend(
+            by_signature
+                .values()
+                .filter_map(|ordinals| ordinals.get(nth).copied()),
+        );
     }
     chosen.truncate(count);
     chosen.sort_unstable();
     let found = chosen.len();
     let move_them = statement(TO_FRONT).bind(tx.operation_id()).bind(chosen);
-    tx.execute("move the canary to the front", move_them).await?;
+    tx.execute("move the canary to the front", move_them)
+        .await?;
     Ok(found)
 }
 
 /// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
-    tx.row("read the canary", statement(CANARY).bind(operation).bind(below)).await
+    tx.row(
+        "read the canary",
+        statement(CANARY).bind(operation).bind(below),
+    )
+    .await
 }
 
 impl Store {
     /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is already planned.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
-        let chosen = self.transact(request, Mode::Apply, async |tx| choose_canary(tx, count).await).await;
+        let chosen = self
+            .transact(request, Mode::Apply, async |tx| {
+                choose_canary(tx, count).await
+            })
+            .await;
         chosen.map_err(Into::into)
     }
 }
@@ -121,6 +138,11 @@ pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
 
 /// Records how many members the plan judged, and how many of those were ready.
 pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
-    let keep = statement(JUDGED).bind(tx.operation_id()).bind(judged).bind(ready);
-    tx.execute("save the plan's item counts", keep).await.map(drop)
+    let keep = statement(JUDGED)
+        .bind(tx.operation_id())
+        .bind(judged)
+        .bind(ready);
+    tx.execute("save the plan's item counts", keep)
+        .await
+        .map(drop)
 }

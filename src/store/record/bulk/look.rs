@@ -136,25 +136,42 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
     };
     let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
     let mut seen = MemberSummary::default();
-    let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> = VecDeque::with_capacity(RECENT_ERRORS);
-    tx.each("read the selected items", look, |MemberRow { kind, at, hash, error_text }: MemberRow| {
-        seen.kinds.entry(kind).or_default().add(Span { count: 1, oldest_at: at, newest_at: at });
-        let found = match error_text {
-            Some(text) => {
-                let found = signature(&text);
-                if let Some(found) = found {
-                    seen.errors.entry(found).or_insert_with(|| normalized(&text));
+    let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> =
+        VecDeque::with_capacity(RECENT_ERRORS);
+    tx.each(
+        "read the selected items",
+        look,
+        |MemberRow {
+             kind,
+             at,
+             hash,
+             error_text,
+         }: MemberRow| {
+            seen.kinds.entry(kind).or_default().add(Span {
+                count: 1,
+                oldest_at: at,
+                newest_at: at,
+            });
+            let found = match error_text {
+                Some(text) => {
+                    let found = signature(&text);
+                    if let Some(found) = found {
+                        seen.errors
+                            .entry(found)
+                            .or_insert_with(|| normalized(&text));
+                    }
+                    found
                 }
-                found
-            }
-            None => {
-                before.iter().find(|(same, _)| hash.is_some() && *same == hash).and_then(|(_, found)| *found)
-            }
-        };
-        *seen.signatures.entry(found).or_default() += 1;
-        before.truncate(RECENT_ERRORS - 1);
-        before.push_front((hash, found));
-    })
+                None => before
+                    .iter()
+                    .find(|(same, _)| hash.is_some() && *same == hash)
+                    .and_then(|(_, found)| *found),
+            };
+            *seen.signatures.entry(found).or_default() += 1;
+            before.truncate(RECENT_ERRORS - 1);
+            before.push_front((hash, found));
+        },
+    )
     .await?;
     Ok(seen)
 }
@@ -195,16 +212,26 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
 }
 
 async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
-    let groups: Vec<MemberGroup> = tx.rows("count the rows that match the filter", look).await?;
-    Ok(groups.into_iter().map(|MemberGroup { kind, span }| (kind, span)).collect())
+    let groups: Vec<MemberGroup> = tx
+        .rows("count the rows that match the filter", look)
+        .await?;
+    Ok(groups
+        .into_iter()
+        .map(|MemberGroup { kind, span }| (kind, span))
+        .collect())
 }
 
 /// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the ordinal to continue
 /// from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
-    let page = statement(PAGE).bind(tx.operation_id()).bind(from).bind(limit);
+    let page = statement(PAGE)
+        .bind(tx.operation_id())
+        .bind(from)
+        .bind(limit);
     let members: Vec<Member> = tx.rows("read the selected items", page).await?;
     let of_one = of_one_table(&members, |member| member.work_table.as_deref());
-    let next = of_one.last().map_or(from, |last| last.ordinal.saturating_add(1));
+    let next = of_one
+        .last()
+        .map_or(from, |last| last.ordinal.saturating_add(1));
     Ok((Claim::of(of_one), next))
 }

@@ -44,7 +44,10 @@ impl Members {
     }
 
     pub fn work_rows(filter: WorkFilter) -> Self {
-        Self::WorkRows(Box::new(MatchingRows { filter, no_ops: Vec::new() }))
+        Self::WorkRows(Box::new(MatchingRows {
+            filter,
+            no_ops: Vec::new(),
+        }))
     }
 
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
@@ -65,7 +68,11 @@ impl Members {
         match &mut self {
             Self::DeadLetters(letters) => {
                 let statuses = &letters.filter.statuses;
-                letters.no_ops.extend(no_ops.into_iter().filter(|state| !state.is_asked_for(statuses)));
+                letters.no_ops.extend(
+                    no_ops
+                        .into_iter()
+                        .filter(|state| !state.is_asked_for(statuses)),
+                );
             }
             Self::WorkRows(rows) => rows.no_ops.extend(no_ops),
             _ => {}
@@ -93,13 +100,21 @@ pub struct MatchingLetters {
 
 impl MatchingLetters {
     pub(super) fn new(filter: DeadLetterFilter) -> Self {
-        Self { filter, no_ops: Vec::new(), one_per_message: false, with_recovered: true }
+        Self {
+            filter,
+            no_ops: Vec::new(),
+            one_per_message: false,
+            with_recovered: true,
+        }
     }
 
     /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
     pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
         let statement = bind_filter(tx, query, &self.filter).await?;
-        Ok(statement.bind(names(&self.no_ops)).bind(self.one_per_message).bind(self.with_recovered))
+        Ok(statement
+            .bind(names(&self.no_ops))
+            .bind(self.one_per_message)
+            .bind(self.with_recovered))
     }
 }
 
@@ -125,7 +140,12 @@ pub(super) async fn bind_filter(
 ) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    Ok(filters::dead_letters(query, filter, &admitted, FilterContext::by(tx)))
+    Ok(filters::dead_letters(
+        query,
+        filter,
+        &admitted,
+        FilterContext::by(tx),
+    ))
 }
 
 fn names(no_ops: &[NoOp]) -> Vec<&'static str> {

@@ -219,18 +219,33 @@ struct Member {
 impl Claim {
     /// A claim for a few explicit ids, in the given order.
     pub fn named(ids: &[Uuid]) -> Self {
-        Self { ordinals: (0..).take(ids.len()).collect(), ids: ids.to_vec(), table: None }
+        Self {
+            ordinals: (0..).take(ids.len()).collect(),
+            ids: ids.to_vec(),
+            table: None,
+        }
     }
 
     /// The members must all have the same table, or no known table.
     fn of(members: &[Member]) -> Self {
-        let table = members.first().and_then(|member| member.work_table.as_deref());
-        let (ordinals, ids) = members.iter().map(|member| (member.ordinal, member.id)).unzip();
-        Self { ordinals, ids, table: table.and_then(WorkTable::from_wh_name) }
+        let table = members
+            .first()
+            .and_then(|member| member.work_table.as_deref());
+        let (ordinals, ids) = members
+            .iter()
+            .map(|member| (member.ordinal, member.id))
+            .unzip();
+        Self {
+            ordinals,
+            ids,
+            table: table.and_then(WorkTable::from_wh_name),
+        }
     }
 
     pub fn retain(&mut self, keep: impl Fn(Uuid) -> bool) {
-        let members = std::mem::take(&mut self.ordinals).into_iter().zip(std::mem::take(&mut self.ids));
+        let members = std::mem::take(&mut self.ordinals)
+            .into_iter()
+            .zip(std::mem::take(&mut self.ids));
         (self.ordinals, self.ids) = members.filter(|(_, id)| keep(*id)).unzip();
     }
 }
@@ -238,7 +253,10 @@ impl Claim {
 /// The leading members that share a table. Tables are kept apart because the same id may exist in two.
 fn of_one_table<T>(members: &[T], table: impl Fn(&T) -> Option<&str>) -> &[T] {
     let first = members.first().and_then(&table);
-    let end = members.iter().position(|member| table(member) != first).unwrap_or(members.len());
+    let end = members
+        .iter()
+        .position(|member| table(member) != first)
+        .unwrap_or(members.len());
     &members[..end]
 }
 
@@ -258,7 +276,8 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
     let operation = tx.operation_id();
     let choose = match members {
         Members::Ids(ids) => {
-            let (note, order) = match (action == Action::Promote, tx.capabilities().dead_letters()) {
+            let (note, order) = match (action == Action::Promote, tx.capabilities().dead_letters())
+            {
                 (true, _) => (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE)),
                 (false, true) => {
                     let order = ORDER_IDS_OF_DEAD_LETTERS;
@@ -268,11 +287,16 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             };
             let mut first = if order.is_some() { i32::MIN } else { 0 };
             for portion in ids.chunks(PORTION) {
-                let note = statement(note).bind(operation).bind(portion.to_vec()).bind(first);
+                let note = statement(note)
+                    .bind(operation)
+                    .bind(portion.to_vec())
+                    .bind(first);
                 tx.execute("record the ids", note).await?;
                 first = first.saturating_add(i32::try_from(portion.len()).unwrap_or(i32::MAX));
             }
-            let Some(order) = order else { return Ok(ids.len() as u64) };
+            let Some(order) = order else {
+                return Ok(ids.len() as u64);
+            };
             statement(order).bind(operation)
         }
         members => selection(tx, operation, members, action).await?,
@@ -286,12 +310,17 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
         return Ok(vec![Claim::named(ids)]);
     }
     // Every selection is an INSERT .. SELECT with the same leading columns.
-    let select = selection(tx, Uuid::nil(), members, action).await?.without_insert();
+    let select = selection(tx, Uuid::nil(), members, action)
+        .await?
+        .without_insert();
     let mut found = Vec::new();
     let take = |Match(member)| found.push(member);
     tx.each("select the items", select, take).await?;
     found.sort_unstable_by_key(|member| member.ordinal);
-    Ok(found.chunk_by(|one, next| one.work_table == next.work_table).map(Claim::of).collect())
+    Ok(found
+        .chunk_by(|one, next| one.work_table == next.work_table)
+        .map(Claim::of)
+        .collect())
 }
 
 /// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo, the message id.
@@ -299,27 +328,45 @@ struct Match(Member);
 
 impl FromRow<'_, PgRow> for Match {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let ordinal =
-            row.try_get::<i32, _>(1).or_else(|_| row.try_get::<i64, _>(1).map(|wide| wide as i32))?;
+        let ordinal = row
+            .try_get::<i32, _>(1)
+            .or_else(|_| row.try_get::<i64, _>(1).map(|wide| wide as i32))?;
         let id = row.try_get(2)?;
         let is_work_row = row.len() == 6 && row.try_get::<Option<Uuid>, _>(4)? == Some(id);
-        Ok(Self(Member { ordinal, id, work_table: if is_work_row { row.try_get(3)? } else { None } }))
+        Ok(Self(Member {
+            ordinal,
+            id,
+            work_table: if is_work_row { row.try_get(3)? } else { None },
+        }))
     }
 }
 
 /// Removes these members, and returns how many there were.
 pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<u64> {
-    let drop = statement(DROP_AMONG).bind(tx.operation_id()).bind(ids.to_vec());
+    let drop = statement(DROP_AMONG)
+        .bind(tx.operation_id())
+        .bind(ids.to_vec());
     tx.execute("leave out the refused items", drop).await
 }
 
 /// Removes all other members, and returns how many there were.
-pub async fn keep_members(tx: &mut AuditedTx<'_>, kept: &[(Option<WorkTable>, Uuid)]) -> Result<u64> {
+pub async fn keep_members(
+    tx: &mut AuditedTx<'_>,
+    kept: &[(Option<WorkTable>, Uuid)],
+) -> Result<u64> {
     let (tables, ids): (Vec<String>, Vec<Uuid>) = kept
         .iter()
-        .map(|(table, id)| (table.map(WorkTable::wh_name).unwrap_or_default().to_owned(), *id))
+        .map(|(table, id)| {
+            (
+                table.map(WorkTable::wh_name).unwrap_or_default().to_owned(),
+                *id,
+            )
+        })
         .unzip();
-    let drop = statement(DROP_OTHERS).bind(tx.operation_id()).bind(ids).bind(tables);
+    let drop = statement(DROP_OTHERS)
+        .bind(tx.operation_id())
+        .bind(ids)
+        .bind(tables);
     tx.execute("exclude the unconfirmed items", drop).await
 }
 
@@ -333,25 +380,41 @@ async fn selection(
     let last_first = action == Action::Promote;
     Ok(match members {
         Members::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
-        Members::Quarantined(stream) => {
-            statement(CHOOSE_QUARANTINED).bind(operation).bind(tx.service()).bind(stream.to_string())
-        }
+        Members::Quarantined(stream) => statement(CHOOSE_QUARANTINED)
+            .bind(operation)
+            .bind(tx.service())
+            .bind(stream.to_string()),
         Members::Tails(heads, table) => statement(CHOOSE_TAILS)
             .bind(operation)
             .bind(heads.clone())
             .bind(table.map(|table| vec![table.wh_name()])),
-        Members::DoneBy { operation: undone, by_message } => {
-            statement(CHOOSE_DONE).bind(operation).bind(*undone).bind(*by_message)
+        Members::DoneBy {
+            operation: undone,
+            by_message,
+        } => statement(CHOOSE_DONE)
+            .bind(operation)
+            .bind(*undone)
+            .bind(*by_message),
+        Members::DeadLetters(letters) => {
+            letters.bind(tx, CHOOSE_DEAD_LETTERS).await?.bind(operation)
         }
-        Members::DeadLetters(letters) => letters.bind(tx, CHOOSE_DEAD_LETTERS).await?.bind(operation),
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);
             let choose = bind_filter(tx, CHOOSE_SWEPT, filter).await?;
-            choose.bind(operation).bind(generation.clone()).bind(left_alone)
+            choose
+                .bind(operation)
+                .bind(generation.clone())
+                .bind(left_alone)
         }
-        Members::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter).await?.bind(operation),
+        Members::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter)
+            .await?
+            .bind(operation),
         Members::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
-        Members::WorkRows(rows) => rows.bind(tx, WORK_ROW_KEYS).await?.bind(operation).bind(last_first),
+        Members::WorkRows(rows) => rows
+            .bind(tx, WORK_ROW_KEYS)
+            .await?
+            .bind(operation)
+            .bind(last_first),
     })
 }
 
@@ -366,7 +429,9 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
 
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
-    let keep = statement(PLAN).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
+    let keep = statement(PLAN)
+        .bind(tx.operation_id())
+        .bind(Json(tx.parameters().clone()));
     tx.row("save the plan", keep).await
 }
 
@@ -388,11 +453,16 @@ impl Store {
             let doing = "claim the next items";
             // Before claiming, wait for any session that is ending the operation.
             let share = statement(SHARE).bind(operation);
-            let claim =
-                statement(CLAIM).bind(operation).bind(from).bind(limit).bind(below.unwrap_or(i32::MAX));
+            let claim = statement(CLAIM)
+                .bind(operation)
+                .bind(from)
+                .bind(limit)
+                .bind(below.unwrap_or(i32::MAX));
             let [_, claimed] = tx.batch(doing, [share, claim]).await?;
             let claimed: Vec<ClaimRow> = read(doing, &claimed)?;
-            let Some(first) = claimed.first().map(|one| one.first) else { return Ok(None) };
+            let Some(first) = claimed.first().map(|one| one.first) else {
+                return Ok(None);
+            };
             let of_one = of_one_table(&claimed, |one| one.work_table.as_deref());
             let next = match of_one.last().and_then(|last| last.ordinal) {
                 Some(last) if of_one.len() < claimed.len() => last.saturating_add(1),
@@ -402,7 +472,11 @@ impl Store {
             let (ordinals, ids): (Vec<i32>, Vec<Uuid>) =
                 taken.filter_map(|one| one.ordinal.zip(one.id)).unzip();
             let table = of_one.first().and_then(|one| one.work_table.as_deref());
-            let claim = Claim { ordinals, ids, table: table.and_then(WorkTable::from_wh_name) };
+            let claim = Claim {
+                ordinals,
+                ids,
+                table: table.and_then(WorkTable::from_wh_name),
+            };
             let Some(&number) = claim.ordinals.first() else {
                 return Ok(Some(Chunk { tally: None, next }));
             };
@@ -413,14 +487,18 @@ impl Store {
                 return Err(Error::bug("an item is missing from the chunk's results"));
             }
             let settled = claim.ordinals.into_iter().zip(outcomes);
-            let (ordinals, outcomes): (Vec<i32>, Vec<Outcome>) =
-                settled.filter(|(_, outcome)| outcome.result != ItemResult::Pending).unzip();
+            let (ordinals, outcomes): (Vec<i32>, Vec<Outcome>) = settled
+                .filter(|(_, outcome)| outcome.result != ItemResult::Pending)
+                .unzip();
             if ordinals.is_empty() {
                 tx.keep_nothing();
                 return Ok(Some(Chunk { tally: None, next }));
             }
             let tally = settle(tx, by, &ordinals, &outcomes).await?;
-            Ok(Some(Chunk { tally: Some(tally), next }))
+            Ok(Some(Chunk {
+                tally: Some(tally),
+                next,
+            }))
         })
         .await
         .map_err(Error::from)
@@ -439,7 +517,9 @@ impl Store {
             tx.execute("cancel the remaining items", cancel).await?;
             append_audit(tx, by).await?;
             let operation = tx.operation_id();
-            standing::totals(tx, operation).await?.ok_or_else(|| Error::bug("the operation no longer exists"))
+            standing::totals(tx, operation)
+                .await?
+                .ok_or_else(|| Error::bug("the operation no longer exists"))
         })
         .await
         .map_err(Error::from)
@@ -455,7 +535,10 @@ pub(in crate::store) async fn settle(
 ) -> Result<Tally> {
     operations::settle_items(tx, ordinals, outcomes).await?;
     let count = |result| -> i32 {
-        let count = outcomes.iter().filter(|outcome| outcome.result == result).count();
+        let count = outcomes
+            .iter()
+            .filter(|outcome| outcome.result == result)
+            .count();
         i32::try_from(count).unwrap_or(i32::MAX)
     };
     let operation = tx.operation_id();
@@ -473,7 +556,9 @@ pub(in crate::store) async fn settle(
         .bind(count(ItemResult::Failed));
     let [_, totals] = tx.batch(doing, [take_out, end]).await?;
     let totals: Vec<Totals> = read(doing, &totals)?;
-    let Some(totals) = totals.first() else { return Err(has_ended(operation)) };
+    let Some(totals) = totals.first() else {
+        return Err(has_ended(operation));
+    };
     append_audit(tx, by).await?;
     Ok(totals.tally())
 }
@@ -483,19 +568,30 @@ pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
     let lock = statement(LOCK_OPERATION).bind(operation);
     let locked: Vec<Uuid> = tx.ids("read the operation", lock).await?;
-    if locked.is_empty() { Err(has_ended(operation)) } else { Ok(()) }
+    if locked.is_empty() {
+        Err(has_ended(operation))
+    } else {
+        Ok(())
+    }
 }
 
 fn has_ended(operation: Uuid) -> Error {
-    Error::new(ExitStatus::Conflict, "the operation has already completed or been cancelled")
-        .hint(format!("run {}", command!("operation show {operation}")))
+    Error::new(
+        ExitStatus::Conflict,
+        "the operation has already completed or been cancelled",
+    )
+    .hint(format!("run {}", command!("operation show {operation}")))
 }
 
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &Attribution) -> Result<()> {
     tx.learn_xid().await?;
-    let append =
-        statement(APPEND_AUDIT).bind(tx.operation_id()).bind(tx.chunk()).bind(Json(by.record.clone()));
+    let append = statement(APPEND_AUDIT)
+        .bind(tx.operation_id())
+        .bind(tx.chunk())
+        .bind(Json(by.record.clone()));
     let appended = tx.raw_rows("write the audit record", append).await;
-    appended.map(drop).map_err(|error| operations::audit_failure(tx, error))
+    appended
+        .map(drop)
+        .map_err(|error| operations::audit_failure(tx, error))
 }

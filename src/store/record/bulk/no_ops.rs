@@ -24,13 +24,18 @@ pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &Members) -> Result<NoOp
         Members::WorkRows(rows) => rows.bind(tx, WORK_ROWS).await?,
         _ => return Ok(NoOpCounts::default()),
     };
-    let found: Vec<(String, i64)> = tx.rows("count the matches that need no change", count).await?;
+    let found: Vec<(String, i64)> = tx
+        .rows("count the matches that need no change", count)
+        .await?;
 
     // Each work table has rows of its own in the result.
     let total_of = |state: NoOp| -> u64 {
         let of_state = found.iter().filter(|(name, _)| name == state.name());
         of_state.map(|(_, count)| count.unsigned_abs()).sum()
     };
-    let totals = members.no_ops().iter().map(|&state| (state, total_of(state)));
+    let totals = members
+        .no_ops()
+        .iter()
+        .map(|&state| (state, total_of(state)));
     Ok(NoOpCounts(totals.filter(|&(_, total)| total > 0).collect()))
 }

@@ -35,7 +35,9 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(DISPOSITIONS_RESERVED).bind(ids.to_vec()).bind(format!("%: {RESERVED} %"));
+    let find = statement(DISPOSITIONS_RESERVED)
+        .bind(ids.to_vec())
+        .bind(format!("%: {RESERVED} %"));
     tx.ids("read the reservations", find).await
 }
 
@@ -48,7 +50,10 @@ impl Store {
             let reserve = async |tx: &mut AuditedTx<'_>| {
                 tx.require_usable_schema().await?;
                 let text = format!("{RESERVED} {}", request.operation_id);
-                let entry = Entry { actor: &request.actor.name, text: &text };
+                let entry = Entry {
+                    actor: &request.actor.name,
+                    text: &text,
+                };
                 let portion = reservations::reserve(tx, from, PORTION, entry).await?;
                 audit_count(tx, by, "reserved", portion.held).await?;
                 Ok(portion)
@@ -84,10 +89,17 @@ pub(super) async fn give_back_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) 
     if !tx.capabilities().dead_letters() {
         return Ok(());
     }
-    reservations::give_back(tx, Some(ordinals), i64::MAX).await.map(drop)
+    reservations::give_back(tx, Some(ordinals), i64::MAX)
+        .await
+        .map(drop)
 }
 
-async fn audit_count(tx: &mut AuditedTx<'_>, by: &Attribution, what: &str, count: usize) -> Result<()> {
+async fn audit_count(
+    tx: &mut AuditedTx<'_>,
+    by: &Attribution,
+    what: &str,
+    count: usize,
+) -> Result<()> {
     if count == 0 {
         return Ok(());
     }

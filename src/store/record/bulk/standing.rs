@@ -45,7 +45,10 @@ pub struct ResultGroup {
 
 impl ResultGroup {
     pub fn example(&self) -> Option<Example> {
-        Some(Example { text: self.message.clone()?, is_shared: self.is_shared })
+        Some(Example {
+            text: self.message.clone()?,
+            is_shared: self.is_shared,
+        })
     }
 }
 
@@ -101,7 +104,10 @@ pub struct Operation {
 impl Operation {
     /// Whether work remains.
     pub fn is_open(&self) -> bool {
-        matches!(self.state.as_str(), "awaiting-approval" | "planned" | "running") && self.pending > 0
+        matches!(
+            self.state.as_str(),
+            "awaiting-approval" | "planned" | "running"
+        ) && self.pending > 0
     }
 
     /// The expected number of refused items, extrapolated from those that the plan judged.
@@ -120,8 +126,20 @@ impl Operation {
     }
 
     pub fn tally(&self) -> Tally {
-        let Self { done, skipped, failed, pending, .. } = *self;
-        Totals { done, skipped, failed, pending }.tally()
+        let Self {
+            done,
+            skipped,
+            failed,
+            pending,
+            ..
+        } = *self;
+        Totals {
+            done,
+            skipped,
+            failed,
+            pending,
+        }
+        .tally()
     }
 }
 

@@ -46,7 +46,14 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
         let status = RecoveryStatus::from_i32(kind.recovery_status);
         let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
-        let what = match Next::of(status, disposition, kind.recovered, &kind.source_table, due_at, recovery) {
+        let what = match Next::of(
+            status,
+            disposition,
+            kind.recovered,
+            &kind.source_table,
+            due_at,
+            recovery,
+        ) {
             Next::Service(None) => "due for automatic recovery now",
             Next::Service(_) => "due for automatic recovery later",
             Next::HeldUntilDeploy => "due for automatic recovery at the next deploy",
@@ -59,14 +66,20 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
         };
         *found.entry(what).or_default() += span.count;
     }
-    found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect()
+    found
+        .into_iter()
+        .map(|(what, count)| (what.to_owned(), count))
+        .collect()
 }
 
 /// The warnings for the transaction's operation, whose members are dead letters.
 pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
     let operation = tx.operation_id();
     let mut warnings = Warnings::new();
-    if tx.capabilities().column("wh_message_deduplication", "observation_count") {
+    if tx
+        .capabilities()
+        .column("wh_message_deduplication", "observation_count")
+    {
         let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
         let Count { count } = tx.row("read the delivery counts", seen).await?;
         if count > 0 {

@@ -104,12 +104,18 @@ pub struct Status {
 
 impl Status {
     pub fn pending(&self) -> impl Iterator<Item = &Migration> {
-        self.migrations.iter().filter(|migration| migration.state == State::Pending)
+        self.migrations
+            .iter()
+            .filter(|migration| migration.state == State::Pending)
     }
 
     /// Fails with schema (7) if a newer program migrated the database or a migration was edited.
     pub fn require_known(&self) -> Result<()> {
-        let first = |state| self.migrations.iter().find(|migration| migration.state == state);
+        let first = |state| {
+            self.migrations
+                .iter()
+                .find(|migration| migration.state == state)
+        };
         if let Some(unknown) = first(State::Unknown) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator was applied by a newer version of whizbang",
@@ -139,7 +145,9 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
     let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
     let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
     if found.bookkeeping_exists {
-        let rows: Vec<Applied> = tx.rows("read the applied migrations", statement(APPLIED)).await?;
+        let rows: Vec<Applied> = tx
+            .rows("read the applied migrations", statement(APPLIED))
+            .await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
     let mut migrations: Vec<Migration> = operator()
@@ -148,7 +156,9 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
             let applied = applied.remove(&migration.version);
             let state = match &applied {
                 None => State::Pending,
-                Some(applied) if applied.success && applied.checksum == *migration.checksum => State::Applied,
+                Some(applied) if applied.success && applied.checksum == *migration.checksum => {
+                    State::Applied
+                }
                 Some(_) => State::Changed,
             };
             Migration {
@@ -166,7 +176,11 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
         applied_at: Some(applied.installed_on),
     }));
     migrations.sort_by_key(|migration| migration.version);
-    Ok(Status { schema_exists: found.schema_exists, migrations, whizbang_tables: found.whizbang_tables })
+    Ok(Status {
+        schema_exists: found.schema_exists,
+        migrations,
+        whizbang_tables: found.whizbang_tables,
+    })
 }
 
 #[derive(FromRow)]
@@ -189,10 +203,16 @@ struct Applied {
 /// use yet. Operators use [`Store::migrate`].
 pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     let doing = "create schema whizbang_operator";
-    let mut transaction = connection.begin().await.map_err(|error| failure(doing, error))?;
+    let mut transaction = connection
+        .begin()
+        .await
+        .map_err(|error| failure(doing, error))?;
     lock(&mut transaction).await?;
     create_operator(&mut transaction, false).await?;
-    transaction.commit().await.map_err(|error| failure(doing, error))
+    transaction
+        .commit()
+        .await
+        .map_err(|error| failure(doing, error))
 }
 
 /// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
@@ -230,11 +250,18 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
         run(connection, doing, CREATE_SCHEMA).await?;
     }
     run(connection, doing, ENTER).await?;
-    operator().run_direct(None, connection, false).await.map_err(migration_failure)
+    operator()
+        .run_direct(None, connection, false)
+        .await
+        .map_err(migration_failure)
 }
 
 /// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's transaction.
-async fn make_whizbang(connection: &mut PgConnection, schema: &str, from: Option<Shape>) -> Result<()> {
+async fn make_whizbang(
+    connection: &mut PgConnection,
+    schema: &str,
+    from: Option<Shape>,
+) -> Result<()> {
     let doing = format!("create schema {schema}");
     bare(CHOOSE_SERVICE)
         .bind(schema.to_owned())
@@ -271,7 +298,10 @@ impl Store {
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
         let search_path = &self.target().search_path.clone();
-        let wanted = session::Wanted { schema: service, search_path };
+        let wanted = session::Wanted {
+            schema: service,
+            search_path,
+        };
         self.require_full_view()?;
         // The connection may have timed out at the prompt. Beginning a transaction replaces it.
         self.read_bare(async |_| Ok(())).await?;
@@ -279,7 +309,8 @@ impl Store {
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
         let begun = connection.begin_with(begin).await;
         let mut transaction = begun.map_err(|error| failure("begin a transaction", error))?;
-        let (now, backend, capabilities) = session::learn(&mut transaction, "", PROBE, wanted).await?;
+        let (now, backend, capabilities) =
+            session::learn(&mut transaction, "", PROBE, wanted).await?;
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
@@ -302,20 +333,37 @@ impl Store {
             true => Some(stand_alone(&mut tx, service, &status).await?),
             false => None,
         };
-        let outcomes =
-            migrate_in(&mut transaction, &status, stand_alone.as_ref()).await.map_err(hint_at_dba)?;
-        let settled = Settled { operation_id: request.operation_id, outcomes };
+        let outcomes = migrate_in(&mut transaction, &status, stand_alone.as_ref())
+            .await
+            .map_err(hint_at_dba)?;
+        let settled = Settled {
+            operation_id: request.operation_id,
+            outcomes,
+        };
         let refused = settled.tally().done == 0;
         let nowhere_to_record = refused && status.pending().next().is_some();
         if settled.outcomes.is_empty() || nowhere_to_record {
-            let ended = transaction.rollback().await.map_err(|error| failure("end the transaction", error));
+            let ended = transaction
+                .rollback()
+                .await
+                .map_err(|error| failure("end the transaction", error));
             progress.closed();
             return ended.map(|()| settled);
         }
-        let service = stand_alone.as_ref().map(|made| made.schema.as_str()).or(service);
-        let (now, _, capabilities) =
-            session::learn(&mut transaction, "", PROBE, session::Wanted { schema: service, search_path })
-                .await?;
+        let service = stand_alone
+            .as_ref()
+            .map(|made| made.schema.as_str())
+            .or(service);
+        let (now, _, capabilities) = session::learn(
+            &mut transaction,
+            "",
+            PROBE,
+            session::Wanted {
+                schema: service,
+                search_path,
+            },
+        )
+        .await?;
         let queue = session::settings(&capabilities, limits);
         let mut read = ReadTx {
             bounds: Bounds::default(),
@@ -338,7 +386,11 @@ impl Store {
         progress.committing();
         if let Err(error) = transaction.commit().await {
             let (error, in_doubt) = commit_failure(error);
-            return Err(if in_doubt { self.explain_lost_commit(request, error, &xid).await } else { error });
+            return Err(if in_doubt {
+                self.explain_lost_commit(request, error, &xid).await
+            } else {
+                error
+            });
         }
         progress.closed();
         Ok(settled)
@@ -358,7 +410,10 @@ async fn migrate_in(
             Task::Nothing | Task::Refuse { .. } => {}
         }
     }
-    let mut outcomes: Vec<Outcome> = stand_alone.and_then(|made| made.outcome(true)).into_iter().collect();
+    let mut outcomes: Vec<Outcome> = stand_alone
+        .and_then(|made| made.outcome(true))
+        .into_iter()
+        .collect();
     let pending: Vec<&Migration> = status.pending().collect();
     if !refused && !pending.is_empty() {
         create_operator(connection, status.schema_exists).await?;
@@ -399,7 +454,9 @@ fn hint_at_dba(error: Error) -> Error {
     match error.status() {
         ExitStatus::Forbidden => {
             let plan = command!("migrate plan");
-            error.hint(format!("give a DBA the output of {plan}, which needs no privileges"))
+            error.hint(format!(
+                "give a DBA the output of {plan}, which needs no privileges"
+            ))
         }
         _ => error,
     }

@@ -22,7 +22,10 @@ END $$;
 /// refused.
 pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<String> {
     status.require_known()?;
-    let pending: Vec<i64> = status.pending().map(|migration| migration.version).collect();
+    let pending: Vec<i64> = status
+        .pending()
+        .map(|migration| migration.version)
+        .collect();
     let mut text = format!("-- Migrations of whizbang {}.\n", env!("CARGO_PKG_VERSION"));
     let service = match stand_alone.map(|wanted| (&wanted.task, quoted(&wanted.schema))) {
         None | Some((Task::Nothing, _)) => None,
@@ -39,8 +42,9 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             ),
         )),
         Some((Task::Refuse { why, .. }, _)) => {
-            return Err(Error::conflict(why.clone())
-                .hint("remove --stand-alone; a live service only needs the whizbang_operator schema"));
+            return Err(Error::conflict(why.clone()).hint(
+                "remove --stand-alone; a live service only needs the whizbang_operator schema",
+            ));
         }
     };
     if pending.is_empty() && service.is_none() {
@@ -58,13 +62,24 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
     }
     if !pending.is_empty() {
         if !status.schema_exists {
-            let _ = write!(text, "\n{};\n", sql!("record/migrate/create_schema.sql").trim_end());
+            let _ = write!(
+                text,
+                "\n{};\n",
+                sql!("record/migrate/create_schema.sql").trim_end()
+            );
         }
         text.push_str("\nSET LOCAL search_path = whizbang_operator, pg_temp;\n\n");
         text.push_str(sql!("record/migrate/bookkeeping.sql"));
     }
-    for migration in operator().iter().filter(|migration| pending.contains(&migration.version)) {
-        let checksum: String = migration.checksum.iter().map(|byte| format!("{byte:02x}")).collect();
+    for migration in operator()
+        .iter()
+        .filter(|migration| pending.contains(&migration.version))
+    {
+        let checksum: String = migration
+            .checksum
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
         let _ = write!(
             text,
             "\n-- Migration {} ({})\n\n{}\n\nINSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time)\nVALUES ({}, '{}', true, '\\x{checksum}', 0);\n",
@@ -76,6 +91,11 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         );
     }
     text.push_str("\nCOMMIT;\n");
-    debug_assert!(status.migrations.iter().all(|migration| migration.state != State::Unknown));
+    debug_assert!(
+        status
+            .migrations
+            .iter()
+            .all(|migration| migration.state != State::Unknown)
+    );
     Ok(text)
 }

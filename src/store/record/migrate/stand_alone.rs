@@ -54,7 +54,11 @@ struct SchemaMark {
 }
 
 /// Plans for the schema `named`, which defaults to the existing one, or else `public`.
-pub async fn stand_alone(tx: &mut ReadTx<'_>, named: Option<&str>, status: &Status) -> Result<StandAlone> {
+pub async fn stand_alone(
+    tx: &mut ReadTx<'_>,
+    named: Option<&str>,
+    status: &Status,
+) -> Result<StandAlone> {
     let found = tx.capabilities().service.clone();
     let named = named.or(Some(found.as_str()).filter(|found| !found.is_empty()));
     let schema = named.unwrap_or("public").to_owned();
@@ -70,8 +74,9 @@ pub async fn stand_alone(tx: &mut ReadTx<'_>, named: Option<&str>, status: &Stat
 
 /// Decides what to do with a schema that already has Whizbang tables.
 async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
-    let has_bookkeeping =
-        ["wh_schema_versions", "wh_schema_migrations"].iter().all(|table| tx.capabilities().table(table));
+    let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
+        .iter()
+        .all(|table| tx.capabilities().table(table));
     let marked: Option<SchemaMark> = match has_bookkeeping {
         true => {
             let ask = statement(MARK);
@@ -79,12 +84,18 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
         }
         false => None,
     };
-    let Some(SchemaMark { mark }) = marked else { return Ok(refuse_foreign_tables(&status.whizbang_tables)) };
-    let refuse = |code, why: &str| Task::Refuse { code, why: why.to_owned() };
+    let Some(SchemaMark { mark }) = marked else {
+        return Ok(refuse_foreign_tables(&status.whizbang_tables));
+    };
+    let refuse = |code, why: &str| Task::Refuse {
+        code,
+        why: why.to_owned(),
+    };
     Ok(match Shape::marked(&mark) {
-        None => {
-            refuse("newer-schema", "this schema was created by a newer version of whizbang; upgrade whizbang")
-        }
+        None => refuse(
+            "newer-schema",
+            "this schema was created by a newer version of whizbang; upgrade whizbang",
+        ),
         Some(Shape::NEWEST) => Task::Nothing,
         Some(_) if !instances::live(tx).await?.is_empty() => refuse(
             "instances-alive",
@@ -128,17 +139,24 @@ impl StandAlone {
     pub fn outcome(&self, done: bool) -> Option<Outcome> {
         let (result, code, message) = match (&self.task, done) {
             (Task::Nothing, _) => return None,
-            (Task::Refuse { code, why }, _) => (ItemResult::Skipped, Some((*code).to_owned()), why.clone()),
+            (Task::Refuse { code, why }, _) => {
+                (ItemResult::Skipped, Some((*code).to_owned()), why.clone())
+            }
             (Task::Create, false) => (ItemResult::Pending, None, "would be created".to_owned()),
             (Task::Create, true) => (ItemResult::Done, None, "created".to_owned()),
             (Task::TakeOver(from), false) => (
                 ItemResult::Pending,
                 None,
-                format!("would be upgraded {}, keeping its data", upgrade_phrase(*from)),
+                format!(
+                    "would be upgraded {}, keeping its data",
+                    upgrade_phrase(*from)
+                ),
             ),
-            (Task::TakeOver(from), true) => {
-                (ItemResult::Done, None, format!("upgraded {}, keeping its data", upgrade_phrase(*from)))
-            }
+            (Task::TakeOver(from), true) => (
+                ItemResult::Done,
+                None,
+                format!("upgraded {}, keeping its data", upgrade_phrase(*from)),
+            ),
         };
         Some(Outcome {
             named: format!("whizbang schema {}", self.schema),
@@ -153,5 +171,9 @@ impl StandAlone {
 }
 
 fn upgrade_phrase(from: Shape) -> String {
-    format!("from the {} layout to the {} layout", from.month(), Shape::NEWEST.month())
+    format!(
+        "from the {} layout to the {} layout",
+        from.month(),
+        Shape::NEWEST.month()
+    )
 }

@@ -91,7 +91,10 @@ impl Runners {
         match self.waiting {
             0 => runners,
             waiting => {
-                format!("{runners}, {}", counted(waiting, "request is waiting", "requests are waiting"))
+                format!(
+                    "{runners}, {}",
+                    counted(waiting, "request is waiting", "requests are waiting")
+                )
             }
         }
     }
@@ -156,32 +159,50 @@ pub fn ask_runners(tx: &ReadTx<'_>) -> Statement {
 /// Finds no runners if the schema is too old to have any.
 pub async fn runners(tx: &mut ReadTx<'_>) -> Result<Runners> {
     let ask = ask_runners(tx);
-    Ok(tx.optional("look for runners", ask).await?.unwrap_or_default())
+    Ok(tx
+        .optional("look for runners", ask)
+        .await?
+        .unwrap_or_default())
 }
 
 pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Status>> {
     if !tx.capabilities().requests_readable {
         return Ok(None);
     }
-    tx.optional("read the request", statement(STATUS).bind(request)).await
+    tx.optional("read the request", statement(STATUS).bind(request))
+        .await
 }
 
 impl Store {
     /// Returns the request's id, or `None` if no runner is alive.
-    pub async fn submit_request(&mut self, service: &str, submission: Submission) -> Result<Option<Uuid>> {
-        let submit = statement(SUBMIT).bind(service.to_owned()).bind(Json(submission));
-        Ok(self.unaudited::<(Option<Uuid>,)>("submit the request", submit).await?.pop().and_then(|(id,)| id))
+    pub async fn submit_request(
+        &mut self,
+        service: &str,
+        submission: Submission,
+    ) -> Result<Option<Uuid>> {
+        let submit = statement(SUBMIT)
+            .bind(service.to_owned())
+            .bind(Json(submission));
+        Ok(self
+            .unaudited::<(Option<Uuid>,)>("submit the request", submit)
+            .await?
+            .pop()
+            .and_then(|(id,)| id))
     }
 
     /// Returns true if the request has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
-        Ok(self.unaudited::<(bool,)>("cancel the request", statement(CANCEL).bind(request)).await?
+        Ok(self
+            .unaudited::<(bool,)>("cancel the request", statement(CANCEL).bind(request))
+            .await?
             == [(true,)])
     }
 
     /// Keeps runners from starting or taking over this role's requests for an operation. Returns whether it had any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
-        Ok(self.unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation)).await?
+        Ok(self
+            .unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation))
+            .await?
             == [(true,)])
     }
 
@@ -203,20 +224,35 @@ impl Store {
         self.unaudited("poll for requests", poll).await
     }
 
-    pub async fn finish_request(&mut self, request: Uuid, runner: Uuid, reply: Reply) -> Result<()> {
-        let finish = statement(FINISH).bind(request).bind(runner).bind(Json(reply));
-        self.unaudited::<(Uuid,)>("store the reply", finish).await.map(drop)
+    pub async fn finish_request(
+        &mut self,
+        request: Uuid,
+        runner: Uuid,
+        reply: Reply,
+    ) -> Result<()> {
+        let finish = statement(FINISH)
+            .bind(request)
+            .bind(runner)
+            .bind(Json(reply));
+        self.unaudited::<(Uuid,)>("store the reply", finish)
+            .await
+            .map(drop)
     }
 
     /// Marks a runner as stopped, so that another one takes over its requests at once.
     pub async fn retire_runner(&mut self, runner: Uuid) -> Result<()> {
-        self.unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner)).await.map(drop)
+        self.unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner))
+            .await
+            .map(drop)
     }
 
     pub async fn forget_old_requests(&mut self, service: &str) -> Result<()> {
-        self.unaudited::<(Uuid,)>("delete old requests", statement(FORGET).bind(service.to_owned()))
-            .await
-            .map(drop)
+        self.unaudited::<(Uuid,)>(
+            "delete old requests",
+            statement(FORGET).bind(service.to_owned()),
+        )
+        .await
+        .map(drop)
     }
 
     /// Runs and commits one statement on those of our tables that are outside the audit log.

@@ -93,11 +93,17 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         unsearched,
     ];
     let [dead, work_rows, changed, seen @ ..] = tx.batch("find the message", questions).await?;
-    let unreadable = add_dead_letters(&mut trace, read_each(incarnations::FIND, "dead_letter_id", &dead)?);
+    let unreadable = add_dead_letters(
+        &mut trace,
+        read_each(incarnations::FIND, "dead_letter_id", &dead)?,
+    );
     let message_id = message_of(tx, id, &trace, &unreadable).await?;
     trace.message_id = message_id;
     if message_id == id {
-        add_work(&mut trace, read_each(work_rows::FIND, "message_id", &work_rows)?);
+        add_work(
+            &mut trace,
+            read_each(work_rows::FIND, "message_id", &work_rows)?,
+        );
     } else {
         work(tx, &mut trace, &[message_id]).await?;
     }
@@ -129,7 +135,11 @@ async fn message_of(
     trace: &MessageTrace,
     unreadable: &[Uuid],
 ) -> Result<Uuid> {
-    if let Some(dead) = trace.dead.iter().find(|row| row.letter.dead_letter_id == id) {
+    if let Some(dead) = trace
+        .dead
+        .iter()
+        .find(|row| row.letter.dead_letter_id == id)
+    {
         return Ok(dead.letter.source_id);
     }
     if !unreadable.contains(&id) {
@@ -141,40 +151,67 @@ async fn message_of(
 }
 
 async fn work(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
-    add_work(trace, work_rows::by_id(tx, ids).await?.into_iter().map(|(_, row)| row).collect());
+    add_work(
+        trace,
+        work_rows::by_id(tx, ids)
+            .await?
+            .into_iter()
+            .map(|(_, row)| row)
+            .collect(),
+    );
     Ok(())
 }
 
 fn add_work(trace: &mut MessageTrace, found: Vec<Decoded<WorkRow>>) {
     let (rows, odd) = Decoded::split(found);
     trace.work.extend(rows);
-    trace.unread_work.extend(odd.iter().map(|odd| format!("work {odd}")));
+    trace
+        .unread_work
+        .extend(odd.iter().map(|odd| format!("work {odd}")));
 }
 
 /// Adds the dead letters and returns the ids of unreadable ones.
-async fn dead_letters(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<Vec<Uuid>> {
+async fn dead_letters(
+    tx: &mut ReadTx<'_>,
+    trace: &mut MessageTrace,
+    ids: &[Uuid],
+) -> Result<Vec<Uuid>> {
     if !tx.capabilities().dead_letters() {
         return Ok(Vec::new());
     }
-    Ok(add_dead_letters(trace, incarnations::of_messages(tx, ids, false).await?))
+    Ok(add_dead_letters(
+        trace,
+        incarnations::of_messages(tx, ids, false).await?,
+    ))
 }
 
 fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) -> Vec<Uuid> {
     let (rows, odd) = Decoded::split(found);
     trace.dead.extend(rows);
-    trace.dead.sort_by_key(|row| std::cmp::Reverse(row.letter.chronological_key()));
     trace
-        .unread_dead
-        .extend(odd.iter().map(|odd| format!("dead letter {} could not be read: {}", odd.id, odd.why)));
+        .dead
+        .sort_by_key(|row| std::cmp::Reverse(row.letter.chronological_key()));
+    trace.unread_dead.extend(
+        odd.iter()
+            .map(|odd| format!("dead letter {} could not be read: {}", odd.id, odd.why)),
+    );
     odd.iter().map(|odd| odd.id).collect()
 }
 
 /// If the message is an event, finds its projection work rows, including dead ones.
 async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uuid>> {
-    let Some(event) = trace.event.as_ref().filter(|event| event.event_id == trace.message_id) else {
+    let Some(event) = trace
+        .event
+        .as_ref()
+        .filter(|event| event.event_id == trace.message_id)
+    else {
         return Ok(Vec::new());
     };
-    let (doing, stream, id) = ("find the event's projections", event.stream_id, event.event_id);
+    let (doing, stream, id) = (
+        "find the event's projections",
+        event.stream_id,
+        event.event_id,
+    );
     let find = statement(PROJECTIONS).bind(stream).bind(id);
     let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
     if tx.capabilities().dead_letters() {
@@ -185,24 +222,51 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
 }
 
 async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
-    let (Some(stream), Some(_)) = (trace.stream_id(), trace.event_id()) else { return Ok(()) };
+    let (Some(stream), Some(_)) = (trace.stream_id(), trace.event_id()) else {
+        return Ok(());
+    };
     if !tx.capabilities().table("wh_perspective_cursors") {
         return Ok(());
     }
-    let is_event = trace.event.as_ref().is_some_and(|event| event.event_id == trace.message_id);
-    let work = trace.work.iter().filter_map(|row| row.perspective_name.clone());
-    let dead = trace.dead.iter().filter_map(|row| row.letter.perspective_name.clone());
+    let is_event = trace
+        .event
+        .as_ref()
+        .is_some_and(|event| event.event_id == trace.message_id);
+    let work = trace
+        .work
+        .iter()
+        .filter_map(|row| row.perspective_name.clone());
+    let dead = trace
+        .dead
+        .iter()
+        .filter_map(|row| row.letter.perspective_name.clone());
     let named: Vec<String> = work.chain(dead).collect();
-    let find = statement(CURSORS).bind(stream).bind((!is_event).then_some(named));
+    let find = statement(CURSORS)
+        .bind(stream)
+        .bind((!is_event).then_some(named));
     trace.cursors = tx.rows("find the projections' cursors", find).await?;
     Ok(())
 }
 
 async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
-    let guarded = trace.work.iter().find_map(|row| row.at_most_once.as_deref());
-    let guarded = guarded.or_else(|| trace.dead.iter().find_map(|row| row.at_most_once.as_deref()));
-    let id = trace.runs.first().map(|run| run.schedule_id).or_else(|| parse_uuid(guarded?).ok());
-    let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else { return Ok(()) };
+    let guarded = trace
+        .work
+        .iter()
+        .find_map(|row| row.at_most_once.as_deref());
+    let guarded = guarded.or_else(|| {
+        trace
+            .dead
+            .iter()
+            .find_map(|row| row.at_most_once.as_deref())
+    });
+    let id = trace
+        .runs
+        .first()
+        .map(|run| run.schedule_id)
+        .or_else(|| parse_uuid(guarded?).ok());
+    let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else {
+        return Ok(());
+    };
     let find = statement(SCHEDULE).bind(id);
     trace.schedule = tx.optional("find the schedule", find).await?;
     Ok(())
@@ -225,18 +289,48 @@ pub struct FoundBody {
 
 /// The body of a message from the first place that has it: its work row, the event store, its newest dead letter.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
-    if let Some(stored) = bodies::of_work_rows(tx, trace.message_id).await?.into_iter().next() {
-        return Ok(Some(FoundBody { place: "work row", stored }));
+    if let Some(stored) = bodies::of_work_rows(tx, trace.message_id)
+        .await?
+        .into_iter()
+        .next()
+    {
+        return Ok(Some(FoundBody {
+            place: "work row",
+            stored,
+        }));
     }
     if let Some(event) = trace.event.as_ref().filter(|event| event.has_body) {
         let stored = bodies::of_event(tx, event.event_id).await?;
-        return Ok(stored.map(|stored| FoundBody { place: "event store", stored }));
+        return Ok(stored.map(|stored| FoundBody {
+            place: "event store",
+            stored,
+        }));
     }
-    let newest = trace.dead.iter().find(|row| row.letter.source_id == trace.message_id);
-    let Some(newest) = newest.map(|row| row.letter.dead_letter_id) else { return Ok(None) };
+    let newest = trace
+        .dead
+        .iter()
+        .find(|row| row.letter.source_id == trace.message_id);
+    let Some(newest) = newest.map(|row| row.letter.dead_letter_id) else {
+        return Ok(None);
+    };
     let mut envelopes = incarnations::envelopes(tx, &[newest]).await?;
-    Ok(envelopes.remove(&newest).map(|stored| FoundBody { place: "dead letter", stored }))
+    Ok(envelopes.remove(&newest).map(|stored| FoundBody {
+        place: "dead letter",
+        stored,
+    }))
 }
 
-columns!(Schedule { schedule_id, schedule_key, next_fire_at, delivery_guarantee, status });
-columns!(Cursor { perspective_name, last_event_id, processed_at, error, rewinding });
+columns!(Schedule {
+    schedule_id,
+    schedule_key,
+    next_fire_at,
+    delivery_guarantee,
+    status
+});
+columns!(Cursor {
+    perspective_name,
+    last_event_id,
+    processed_at,
+    error,
+    rewinding
+});

@@ -55,7 +55,14 @@ struct TraceRow {
 
 /// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any others.
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
-    let of = |table, sql| statement(if tx.capabilities().table(table) { sql } else { NOTHING }).bind(ids);
+    let of = |table, sql| {
+        statement(if tx.capabilities().table(table) {
+            sql
+        } else {
+            NOTHING
+        })
+        .bind(ids)
+    };
     [
         of("wh_event_store", EVENT),
         of("wh_message_deduplication", DEDUPLICATION),
@@ -90,7 +97,11 @@ pub(super) async fn answered(
 /// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and its dead letters.
 /// `id` is the id that was looked up.
 pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
-    let ids = vec![trace.event_id().unwrap_or(trace.message_id), trace.message_id, id];
+    let ids = vec![
+        trace.event_id().unwrap_or(trace.message_id),
+        trace.message_id,
+        id,
+    ];
     let seen = tx.batch(DOING, ask(tx, &ids)).await?;
     add_all(trace, &seen)?;
     of_messages(tx, trace, ids).await?;
@@ -100,7 +111,9 @@ pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uu
 
 fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
     for rows in seen {
-        read(DOING, rows)?.into_iter().for_each(|row| add(trace, row));
+        read(DOING, rows)?
+            .into_iter()
+            .for_each(|row| add(trace, row));
     }
     Ok(())
 }
@@ -108,34 +121,55 @@ fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
 /// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     if !tx.capabilities().operations_readable && tx.capabilities().operator_schema {
-        let note = "whizbang operations are not shown because this role is not allowed to read them";
+        let note =
+            "whizbang operations are not shown because this role is not allowed to read them";
         trace.not_searched.push(note.to_owned());
     }
-    trace.receptors.sort_by_key(|run| (run.started_at.is_none(), run.started_at));
+    trace
+        .receptors
+        .sort_by_key(|run| (run.started_at.is_none(), run.started_at));
     trace.runs.sort_by_key(|run| run.run_id);
 }
 
 /// Adds our operations on these messages and on the trace's dead letters, if this role may read them. The first id is
 /// the event's and is skipped.
-pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: Vec<Uuid>) -> Result<()> {
+pub(super) async fn of_messages(
+    tx: &mut ReadTx<'_>,
+    trace: &mut MessageTrace,
+    ids: Vec<Uuid>,
+) -> Result<()> {
     if !tx.capabilities().operations_readable {
         return Ok(());
     }
-    let dead: Vec<Uuid> = trace.dead.iter().map(|row| row.letter.dead_letter_id).collect();
-    let find = statement(OPERATIONS).bind(ids).bind(dead).bind(tx.service());
-    tx.rows(DOING, find).await?.into_iter().for_each(|row| add(trace, row));
+    let dead: Vec<Uuid> = trace
+        .dead
+        .iter()
+        .map(|row| row.letter.dead_letter_id)
+        .collect();
+    let find = statement(OPERATIONS)
+        .bind(ids)
+        .bind(dead)
+        .bind(tx.service());
+    tx.rows(DOING, find)
+        .await?
+        .into_iter()
+        .for_each(|row| add(trace, row));
     // Two searches may find the same operation.
-    trace.operations.sort_by_key(|item| (item.started_at, item.operation_id, item.ordinal));
-    trace.operations.dedup_by_key(|item| (item.operation_id, item.ordinal));
+    trace
+        .operations
+        .sort_by_key(|item| (item.started_at, item.operation_id, item.ordinal));
+    trace
+        .operations
+        .dedup_by_key(|item| (item.operation_id, item.ordinal));
     Ok(())
 }
 
 fn add(trace: &mut MessageTrace, row: TraceRow) {
     if row.source == "unsearched" {
         let table = row.name.unwrap_or_default();
-        trace
-            .not_searched
-            .push(format!("{table} was not searched because it is large and has no index on the message id"));
+        trace.not_searched.push(format!(
+            "{table} was not searched because it is large and has no index on the message id"
+        ));
         return;
     }
     match (row.source.as_str(), row.id, row.started_at) {
@@ -152,7 +186,10 @@ fn add(trace: &mut MessageTrace, row: TraceRow) {
             });
         }
         ("deduplication", _, Some(first_seen_at)) => {
-            trace.deduplication = Some(Deduplication { first_seen_at, observation_count: row.count });
+            trace.deduplication = Some(Deduplication {
+                first_seen_at,
+                observation_count: row.count,
+            });
         }
         ("receptor", _, started_at) => trace.receptors.push(ReceptorRun {
             receptor_name: row.name.unwrap_or_default(),

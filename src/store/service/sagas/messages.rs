@@ -67,26 +67,45 @@ pub enum Items {
 /// The number of streams for [`Items::FirstInTrouble`].
 const FIRST_STREAMS: i64 = 10;
 
-pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: Items) -> Result<SagaMessages> {
-    let mut found = SagaMessages { whole: true, ..SagaMessages::default() };
+pub async fn of(
+    tx: &mut ReadTx<'_>,
+    messages: &Messages,
+    saga: &Saga,
+    items: Items,
+) -> Result<SagaMessages> {
+    let mut found = SagaMessages {
+        whole: true,
+        ..SagaMessages::default()
+    };
     let (streams, ids, path) = match messages {
         Messages::Stream | Messages::Items => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
                 found.whole = false;
-                found.left_out.push("its messages, because its id is not a stream id".to_owned());
+                found
+                    .left_out
+                    .push("its messages, because its id is not a stream id".to_owned());
                 return Ok(found);
             };
             (vec![stream], None, None)
         }
         Messages::Metadata(path) => {
-            let keys = std::iter::once("metadata".to_owned()).chain(path.iter().cloned()).collect();
-            let clause = WhereClause { path: keys, value: saga.saga_id.clone() };
+            let keys = std::iter::once("metadata".to_owned())
+                .chain(path.iter().cloned())
+                .collect();
+            let clause = WhereClause {
+                path: keys,
+                value: saga.saga_id.clone(),
+            };
             let matches = streams::matching(tx, &[clause], None, MOST).await?;
             if matches.more {
                 found.whole = false;
-                found.left_out.push(format!("messages beyond the first {MOST}"));
+                found
+                    .left_out
+                    .push(format!("messages beyond the first {MOST}"));
             }
-            found.left_out.push("events in streams that no longer have a matching message".to_owned());
+            found
+                .left_out
+                .push("events in streams that no longer have a matching message".to_owned());
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
             streams.dedup();
@@ -98,12 +117,20 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
     }
     let mut with_items = streams.clone();
     if *messages == Messages::Items {
-        let limit = if items == Items::All { MOST } else { FIRST_STREAMS };
+        let limit = if items == Items::All {
+            MOST
+        } else {
+            FIRST_STREAMS
+        };
         let tables = Tables::required(tx).await?;
-        let more = tables.streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble).await?;
+        let more = tables
+            .streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble)
+            .await?;
         if more.len() as i64 > limit {
             found.whole = false;
-            found.left_out.push(format!("messages for items beyond the first {limit}"));
+            found
+                .left_out
+                .push(format!("messages for items beyond the first {limit}"));
         }
         with_items.extend(more.into_iter().take(limit as usize));
     }
@@ -111,7 +138,9 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
     if found.entries.len() as i64 > MOST {
         found.entries.truncate(MOST as usize);
         found.whole = false;
-        found.left_out.push(format!("work rows and dead letters beyond the first {MOST}"));
+        found.left_out.push(format!(
+            "work rows and dead letters beyond the first {MOST}"
+        ));
     }
     if tx.capabilities().table("wh_event_store") {
         let of = |sql: Query| statement(sql).bind(streams).bind(MOST + 1);
@@ -122,7 +151,9 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
         found.events = tx.rows("read the saga's events", events).await?;
         if found.events.len() as i64 > MOST {
             found.events.truncate(MOST as usize);
-            found.left_out.push(format!("events older than the newest {MOST}"));
+            found
+                .left_out
+                .push(format!("events older than the newest {MOST}"));
         }
     }
     Ok(found)

@@ -55,7 +55,11 @@ queries! {
 }
 
 /// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a configuration error.
-pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl FnMut(Saga)) -> Result<()> {
+pub async fn each(
+    tx: &mut ReadTx<'_>,
+    definition: &Definition,
+    mut take: impl FnMut(Saga),
+) -> Result<()> {
     let mut nameless = None;
     let query = ConfiguredQuery {
         sql: &query_of(tx, definition).await?,
@@ -63,16 +67,22 @@ pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl F
         limit: i64::MAX,
         timeout: definition.timeout,
     };
-    configured::each(tx, &doing(definition), query, |row| match read(definition, row) {
-        Ok(saga) => take(saga),
-        Err(error) => nameless = nameless.take().or(Some(error)),
+    configured::each(tx, &doing(definition), query, |row| {
+        match read(definition, row) {
+            Ok(saga) => take(saga),
+            Err(error) => nameless = nameless.take().or(Some(error)),
+        }
     })
     .await?;
     nameless.map_or(Ok(()), Err)
 }
 
 /// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
-pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) -> Result<Vec<Saga>> {
+pub async fn find(
+    tx: &mut ReadTx<'_>,
+    definition: &Definition,
+    ids: &[String],
+) -> Result<Vec<Saga>> {
     let doing = doing(definition);
     let sql = query_of(tx, definition).await?;
     let (wrapper, fits) = among(&id_type(tx, &doing, &sql).await?);
@@ -95,7 +105,9 @@ async fn query_of(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<String
     if !definition.query.is_empty() {
         return Ok(definition.query.clone());
     }
-    Ok(library::Tables::required(tx).await?.query(tx, &definition.name))
+    Ok(library::Tables::required(tx)
+        .await?
+        .query(tx, &definition.name))
 }
 
 /// Like [`find`], but in a read-only savepoint so that the transaction can continue.
@@ -124,7 +136,11 @@ async fn apart<T>(
 ) -> Result<Result<T>> {
     let doing = "read the sagas";
     // The savepoint is always rolled back, so the query can neither change anything nor abort our transaction.
-    tx.control(doing, "SAVEPOINT within; SET LOCAL transaction_read_only = on").await?;
+    tx.control(
+        doing,
+        "SAVEPOINT within; SET LOCAL transaction_read_only = on",
+    )
+    .await?;
     let found = query(tx).await;
     match found {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
@@ -137,16 +153,34 @@ async fn apart<T>(
 
 /// Reads a saga's steps in query order, or returns `None` if no steps query is configured. A row without a step name is
 /// a configuration error.
-pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) -> Result<Option<Vec<Step>>> {
-    let Some(sql) = &definition.steps else { return Ok(None) };
-    let arguments = &[saga_id];
-    let query = ConfiguredQuery { sql, arguments, limit: MOST_STEPS, timeout: definition.timeout };
-    let rows = configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
-    let nameless = || {
-        Error::config(format!("the steps query for saga.{} returned a row with no step", definition.name))
-            .hint("give the step column an alias, as in `SELECT name AS step, ..`")
+pub async fn steps(
+    tx: &mut ReadTx<'_>,
+    definition: &Definition,
+    saga_id: &str,
+) -> Result<Option<Vec<Step>>> {
+    let Some(sql) = &definition.steps else {
+        return Ok(None);
     };
-    rows.into_iter().map(|row| Step::read(row).ok_or_else(nameless)).collect::<Result<_>>().map(Some)
+    let arguments = &[saga_id];
+    let query = ConfiguredQuery {
+        sql,
+        arguments,
+        limit: MOST_STEPS,
+        timeout: definition.timeout,
+    };
+    let rows =
+        configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
+    let nameless = || {
+        Error::config(format!(
+            "the steps query for saga.{} returned a row with no step",
+            definition.name
+        ))
+        .hint("give the step column an alias, as in `SELECT name AS step, ..`")
+    };
+    rows.into_iter()
+        .map(|row| Step::read(row).ok_or_else(nameless))
+        .collect::<Result<_>>()
+        .map(Some)
 }
 
 /// A limit that no real saga reaches.
@@ -161,7 +195,12 @@ pub async fn ask(
     saga_id: &str,
     timeout: Duration,
 ) -> Result<(Answer, Option<Value>)> {
-    let query = ConfiguredQuery { sql, arguments: &[saga_id], limit: 2, timeout: Some(timeout) };
+    let query = ConfiguredQuery {
+        sql,
+        arguments: &[saga_id],
+        limit: 2,
+        timeout: Some(timeout),
+    };
     let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
     let unknown = |why: String| Ok((Answer::Unknown(why), None));
     let row = match rows.len() {
@@ -169,7 +208,12 @@ pub async fn ask(
         1 => rows.swap_remove(0),
         _ => return unknown("it returned more than one row".to_owned()),
     };
-    let flag = |name: &str| row.get(name).and_then(Option::as_deref).map(parse_flag).transpose();
+    let flag = |name: &str| {
+        row.get(name)
+            .and_then(Option::as_deref)
+            .map(parse_flag)
+            .transpose()
+    };
     if !row.contains_key("durable") {
         return unknown("its row has no durable column".to_owned());
     }
@@ -186,7 +230,10 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
         name: String,
     }
     let sql = within(ID_TYPE, query);
-    Ok(tx.row::<Type>(doing, Statement::configured(sql)).await?.name)
+    Ok(tx
+        .row::<Type>(doing, Statement::configured(sql))
+        .await?
+        .name)
 }
 
 /// Returns the SQL that matches ids against a column of this type, and a test for ids that are valid for the type.
@@ -200,11 +247,19 @@ fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
 }
 
 fn read(definition: &Definition, row: Row) -> Result<Saga> {
-    let progress = definition.is_of_library().then(|| Progress::of(&row).sentence(None));
-    let saga = Saga::read(row).map(|saga| Saga { progress: progress.or(saga.progress), ..saga });
+    let progress = definition
+        .is_of_library()
+        .then(|| Progress::of(&row).sentence(None));
+    let saga = Saga::read(row).map(|saga| Saga {
+        progress: progress.or(saga.progress),
+        ..saga
+    });
     saga.ok_or_else(|| {
-        Error::config(format!("the saga.{} query has no saga_id column", definition.name))
-            .hint("give the id column an alias, as in `SELECT id AS saga_id, ..`")
+        Error::config(format!(
+            "the saga.{} query has no saga_id column",
+            definition.name
+        ))
+        .hint("give the id column an alias, as in `SELECT id AS saga_id, ..`")
     })
 }
 

@@ -110,7 +110,10 @@ pub struct BlockedLanes {
 impl BlockedLanes {
     /// The totals across all tables.
     pub fn survey(&self) -> Survey {
-        Survey { streams: self.streams, ..self.surveys.values().copied().sum() }
+        Survey {
+            streams: self.streams,
+            ..self.surveys.values().copied().sum()
+        }
     }
 }
 
@@ -144,7 +147,9 @@ struct LargeTables {
 async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
     const DOING: &str = "read the schema";
     let [large] = tx.batch(DOING, [ask_large_tables()]).await?;
-    read(DOING, &large)?.pop().ok_or_else(|| Error::bug("a query that should return one row returned none"))
+    read(DOING, &large)?
+        .pop()
+        .ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
 /// Asks which tables are too large for [`blocked`] to scan by default.
@@ -170,13 +175,31 @@ pub async fn blocked(
     let cut = |table: WorkTable| outbox_cut.filter(|_| table == WorkTable::Outbox);
     let tables = WorkTable::ALL.into_iter();
     let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));
-    let searches: Vec<Search<'_>> =
-        tables.map(|table| Search { table, filter, after, around, limit, cut: cut(table) }).collect();
+    let searches: Vec<Search<'_>> = tables
+        .map(|table| Search {
+            table,
+            filter,
+            after,
+            around,
+            limit,
+            cut: cut(table),
+        })
+        .collect();
     // Put the quick searches first in the batch, because the timeout applies to everything after it.
-    let (thorough, quick): (Vec<_>, Vec<_>) = searches.iter().partition(|search| search.is_thorough(&large));
+    let (thorough, quick): (Vec<_>, Vec<_>) = searches
+        .iter()
+        .partition(|search| search.is_thorough(&large));
     let limited = Statement::limit(filter.scan_limit.unwrap_or(IN_TIME));
-    let quick = quick.into_iter().map(|search| search.ask(false)).chain([limited]);
-    tx.foresee(quick.chain(thorough.into_iter().map(|search| search.ask(true))).collect()).await;
+    let quick = quick
+        .into_iter()
+        .map(|search| search.ask(false))
+        .chain([limited]);
+    tx.foresee(
+        quick
+            .chain(thorough.into_iter().map(|search| search.ask(true)))
+            .collect(),
+    )
+    .await;
     let mut found = BlockedLanes::default();
     let (mut places, mut streams, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
     for search in searches {
@@ -186,11 +209,18 @@ pub async fn blocked(
             lanes: line.lanes,
             blocked: line.blocked,
             stalled: line.stalled,
-            streams: Streams { all: line.streams, stuck: line.stuck, more: false },
+            streams: Streams {
+                all: line.streams,
+                stuck: line.stuck,
+                more: false,
+            },
             partial: gap.is_some() || search.cut.is_some(),
         });
         if let Some(line) = lines.first().filter(|line| line.grouped > 0) {
-            found.grouped = HeldBack { count: line.grouped, first: line.first_grouped };
+            found.grouped = HeldBack {
+                count: line.grouped,
+                first: line.first_grouped,
+            };
         }
         found.surveys.insert(table, survey);
         found.gaps.extend(gap);
@@ -209,7 +239,11 @@ pub async fn blocked(
         }));
     }
     let ((all, more), (stuck, more_stuck)) = (distinct_streams(&streams), distinct_streams(&stuck));
-    found.streams = Streams { all: all.max(stuck), stuck, more: more || more_stuck };
+    found.streams = Streams {
+        all: all.max(stuck),
+        stuck,
+        more: more || more_stuck,
+    };
     places.sort_unstable();
     places.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
     let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
@@ -222,9 +256,15 @@ pub async fn blocked(
 /// because some ids are unknown.
 fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
     let count = |ids: usize| i64::try_from(ids).unwrap_or(i64::MAX);
-    let most = tables.iter().map(|(streams, _)| *streams).max().unwrap_or_default();
+    let most = tables
+        .iter()
+        .map(|(streams, _)| *streams)
+        .max()
+        .unwrap_or_default();
     let ids: BTreeSet<&Uuid> = tables.iter().flat_map(|(_, ids)| ids).collect();
-    let are_whole = tables.iter().all(|(streams, ids)| count(ids.len()) == *streams);
+    let are_whole = tables
+        .iter()
+        .all(|(streams, ids)| count(ids.len()) == *streams);
     let are_several = tables.iter().filter(|(streams, _)| *streams > 0).count() > 1;
     (most.max(count(ids.len())), are_several && !are_whole)
 }
@@ -254,11 +294,18 @@ impl Search<'_> {
     }
 
     fn hides_some(&self) -> Option<bool> {
-        self.filter.hidden_in.as_ref().map(|tables| tables.contains(&self.table))
+        self.filter
+            .hidden_in
+            .as_ref()
+            .map(|tables| tables.contains(&self.table))
     }
 
     /// Runs either the full search under a timeout, or the indexed search.
-    async fn run(&self, tx: &mut ReadTx<'_>, large: &LargeTables) -> Result<(Vec<HeadRow>, Option<String>)> {
+    async fn run(
+        &self,
+        tx: &mut ReadTx<'_>,
+        large: &LargeTables,
+    ) -> Result<(Vec<HeadRow>, Option<String>)> {
         let why = if self.is_thorough(large) {
             let limit = self.filter.scan_limit;
             if let [Some(lines)] = tx.batch_within(SEARCHING, limit, [self.ask(true)]).await? {
@@ -266,11 +313,16 @@ impl Search<'_> {
             }
             Some("no index covers them and the scan timed out")
         } else {
-            self.hides_some().is_none().then_some("no index covers them")
+            self.hides_some()
+                .is_none()
+                .then_some("no index covers them")
         };
         let gap = why.map(|why| {
             let longer = command!("stream blocked --scan-limit 30s");
-            format!("{} were not searched because {why}; run {longer} to scan for longer", self.hidden())
+            format!(
+                "{} were not searched because {why}; run {longer} to scan for longer",
+                self.hidden()
+            )
         });
         let [lines] = tx.batch(SEARCHING, [self.ask(false)]).await?;
         Ok((read(SEARCHING, &lines)?, gap))
@@ -279,12 +331,16 @@ impl Search<'_> {
     /// Describes the rows that no index finds.
     fn hidden(&self) -> &'static str {
         match self.table {
-            WorkTable::Outbox => "outbox rows that have a lease with no expiry or are overdue for grouping",
+            WorkTable::Outbox => {
+                "outbox rows that have a lease with no expiry or are overdue for grouping"
+            }
             WorkTable::Inbox if self.around.split_inbox => {
                 "inbox rows that are parked, leased with no expiry or missing a wh_inbox_state row"
             }
             WorkTable::Inbox => "inbox rows leased with no expiry",
-            WorkTable::Perspective => "projections waiting for an event, a cursor or their stream's owner",
+            WorkTable::Perspective => {
+                "projections waiting for an event, a cursor or their stream's owner"
+            }
         }
     }
 
@@ -307,13 +363,20 @@ impl Search<'_> {
             .bind(thorough)
             .up_to(self.cut);
         match self.table {
-            WorkTable::Outbox => find.bind(self.filter.stalled).bind(self.around.grouped_rows_block),
+            WorkTable::Outbox => find
+                .bind(self.filter.stalled)
+                .bind(self.around.grouped_rows_block),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.around.streamless_claim_limit();
                 let find = find.bind(streamless_claim_limit.is_some());
-                let find =
-                    find.bind(streamless_claim_limit.flatten().and_then(|rank| i32::try_from(rank).ok()));
-                find.bind(self.around.claiming()).bind(!self.around.split_inbox).bind(self.filter.stalled)
+                let find = find.bind(
+                    streamless_claim_limit
+                        .flatten()
+                        .and_then(|rank| i32::try_from(rank).ok()),
+                );
+                find.bind(self.around.claiming())
+                    .bind(!self.around.split_inbox)
+                    .bind(self.filter.stalled)
             }
             WorkTable::Perspective => find
                 .bind(self.filter.stalled)
@@ -326,20 +389,34 @@ impl Search<'_> {
 }
 
 /// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
-async fn complete(tx: &mut ReadTx<'_>, places: Vec<Place>, count_outbox: bool) -> Result<Vec<Blocked>> {
+async fn complete(
+    tx: &mut ReadTx<'_>,
+    places: Vec<Place>,
+    count_outbox: bool,
+) -> Result<Vec<Blocked>> {
     let ids: Vec<Uuid> = places.iter().map(|place| place.head).collect();
     let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
     if !ids.is_empty() {
         let mut asked = Vec::from(rows::ask_surrounded(tx, &ids, table));
-        let followed = WorkTable::ALL.into_iter().filter(|table| count_outbox || *table != WorkTable::Outbox);
+        let followed = WorkTable::ALL
+            .into_iter()
+            .filter(|table| count_outbox || *table != WorkTable::Outbox);
         asked.extend(followed.filter_map(|table| ask_followers(table, &places)));
         tx.foresee(asked).await;
     }
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
         surrounded(tx, &ids, table).await?.into_iter().collect();
     let head = |place: Place| {
-        let key = RowKey { table: WorkTable::from_wh_name(&place.table)?, message_id: place.head };
-        Some(Blocked { head: rows.remove(&key)?, place, followers: None, oldest_follower_at: None })
+        let key = RowKey {
+            table: WorkTable::from_wh_name(&place.table)?,
+            message_id: place.head,
+        };
+        Some(Blocked {
+            head: rows.remove(&key)?,
+            place,
+            followers: None,
+            oldest_follower_at: None,
+        })
     };
     Ok(places.into_iter().filter_map(head).collect())
 }
@@ -352,8 +429,13 @@ struct Followers {
 }
 
 /// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
-fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Statement> {
-    let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
+fn ask_followers<'p>(
+    table: WorkTable,
+    places: impl IntoIterator<Item = &'p Place>,
+) -> Option<Statement> {
+    let heads = places
+        .into_iter()
+        .filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
     let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
         WorkTable::Outbox => OUTBOX_FOLLOWERS,
@@ -372,14 +454,20 @@ async fn count_followers(
 ) -> Result<()> {
     const DOING: &str = "count the followers";
     for table in WorkTable::ALL {
-        let blocking =
-            |lane: &Blocked| lane.row().is_some_and(|row| row.table == table && blocks(row, around));
+        let blocking = |lane: &Blocked| {
+            lane.row()
+                .is_some_and(|row| row.table == table && blocks(row, around))
+        };
         if !lanes.iter().any(blocking) || (table == WorkTable::Outbox && !count_outbox) {
             continue;
         }
-        let Some(ask) = ask_followers(table, lanes.iter().map(|lane| &lane.place)) else { continue };
+        let Some(ask) = ask_followers(table, lanes.iter().map(|lane| &lane.place)) else {
+            continue;
+        };
         let [found] = tx.batch(DOING, [ask]).await?;
-        let found = read::<Followers>(DOING, &found)?.into_iter().map(|row| (row.message_id, row));
+        let found = read::<Followers>(DOING, &found)?
+            .into_iter()
+            .map(|row| (row.message_id, row));
         let found: BTreeMap<Uuid, Followers> = found.collect();
         for lane in lanes.iter_mut().filter(|lane| blocking(lane)) {
             let of_lane = found.get(&lane.place.head);
@@ -396,10 +484,23 @@ mod tests {
 
     #[test]
     fn a_stream_in_several_tables_counts_once() {
-        let ids = |ids: &[u128]| ids.iter().map(|id| Uuid::from_u128(*id)).collect::<Vec<_>>();
+        let ids = |ids: &[u128]| {
+            ids.iter()
+                .map(|id| Uuid::from_u128(*id))
+                .collect::<Vec<_>>()
+        };
         assert_eq!(distinct_streams(&[]), (0, false));
-        assert_eq!(distinct_streams(&[(2, ids(&[1, 2])), (0, ids(&[])), (2, ids(&[2, 3]))]), (3, false));
-        assert_eq!(distinct_streams(&[(9_000, ids(&[1, 2])), (0, ids(&[]))]), (9_000, false));
-        assert_eq!(distinct_streams(&[(9_000, ids(&[1, 2])), (1, ids(&[7]))]), (9_000, true));
+        assert_eq!(
+            distinct_streams(&[(2, ids(&[1, 2])), (0, ids(&[])), (2, ids(&[2, 3]))]),
+            (3, false)
+        );
+        assert_eq!(
+            distinct_streams(&[(9_000, ids(&[1, 2])), (0, ids(&[]))]),
+            (9_000, false)
+        );
+        assert_eq!(
+            distinct_streams(&[(9_000, ids(&[1, 2])), (1, ids(&[7]))]),
+            (9_000, true)
+        );
     }
 }

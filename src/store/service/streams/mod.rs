@@ -25,7 +25,9 @@ use uuid::Uuid;
 use super::health::{self, Checkup, Extent};
 use super::writes::promotion;
 use super::{hindrances, instances};
-use crate::domain::diagnosis::{Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts};
+use crate::domain::diagnosis::{
+    Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts,
+};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
@@ -103,7 +105,12 @@ struct StreamSummary {
     large_inbox: bool,
 }
 
-columns!(StreamSummary { is_stream, dead_letters, any_dead_letter, large_inbox });
+columns!(StreamSummary {
+    is_stream,
+    dead_letters,
+    any_dead_letter,
+    large_inbox
+});
 
 /// The result of the first batch, which assumes that the id is a stream.
 struct FirstBatch {
@@ -119,8 +126,10 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
         let [idle, map] = hindrances::claims(tx);
         [instances::ask(tx), idle, map]
     };
-    let first =
-        ask(tx, id).into_iter().chain(ask_instances(tx)).chain(health::ask_all(tx, Extent::Stream(id)));
+    let first = ask(tx, id)
+        .into_iter()
+        .chain(ask_instances(tx))
+        .chain(health::ask_all(tx, Extent::Stream(id)));
     tx.foresee(first.collect()).await;
     let mut look = FirstBatch::read(tx.batch(LOOKING, ask(tx, id)).await?)?;
     let [instances, idle, map] = tx.batch(LOOKING, ask_instances(tx)).await?;
@@ -135,19 +144,35 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
         && stream != id
     {
         extent = Extent::Stream(stream);
-        tx.foresee(ask(tx, stream).into_iter().chain(health::ask_all(tx, extent)).collect()).await;
+        tx.foresee(
+            ask(tx, stream)
+                .into_iter()
+                .chain(health::ask_all(tx, extent))
+                .collect(),
+        )
+        .await;
         look = FirstBatch::read(tx.batch(LOOKING, ask(tx, stream)).await?)?;
     }
     let mut circumstances = around(tx, read(instances::DOING, &instances)?);
     hindrances::add_claims(&mut circumstances, &idle, &map)?;
     let checkup = health::checkup(tx, extent, &circumstances).await?;
     circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
-    let mut examined = StreamFacts { resolved, circumstances, checkup, lanes: Vec::new(), gaps: Vec::new() };
+    let mut examined = StreamFacts {
+        resolved,
+        circumstances,
+        checkup,
+        lanes: Vec::new(),
+        gaps: Vec::new(),
+    };
     match subject {
         Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
         Subject::Stream(stream) => {
             // Do this before the scans, because a timeout aborts the transaction.
-            let asked = if stream == id { Vec::new() } else { surrounded(tx, &[id], None).await? };
+            let asked = if stream == id {
+                Vec::new()
+            } else {
+                surrounded(tx, &[id], None).await?
+            };
             examine_stream(tx, stream, look, search, &mut examined).await?;
             let asked = asked.into_iter().filter_map(|(_, row)| row.read());
             asked.for_each(|row| add_requested_row(&mut examined.lanes, row));
@@ -157,8 +182,14 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
 }
 
 fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
-    let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
-    if let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane && row.row.processed_at.is_none()) {
+    let lane = Lane {
+        table: row.row.table,
+        perspective: row.row.perspective_name.clone(),
+    };
+    if let Some(facts) = lanes
+        .iter_mut()
+        .find(|facts| facts.lane == lane && row.row.processed_at.is_none())
+    {
         facts.asked = Some(row.row.message_id);
         facts.rows.push(row);
     }
@@ -207,19 +238,35 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
     }
     let generation_known = any_dead_letter && capabilities.services.len() == 1;
     let generation_known = generation_known || promotion::generation(tx).await?.is_some();
-    Ok(if generation_known { Promotion::Ready } else { Promotion::NeedsGeneration })
+    Ok(if generation_known {
+        Promotion::Ready
+    } else {
+        Promotion::NeedsGeneration
+    })
 }
 
 /// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     let asked = ask_circumstances(tx);
-    let [instances, holders, starving_rows, unstamped, partitions, idle, map] =
-        tx.batch(instances::DOING, asked).await?;
+    let [
+        instances,
+        holders,
+        starving_rows,
+        unstamped,
+        partitions,
+        idle,
+        map,
+    ] = tx.batch(instances::DOING, asked).await?;
     let mut around = around(tx, read(instances::DOING, &instances)?);
     let holders: Vec<Uuid> = read_ids(HOLDERS, &holders)?;
-    around.stream_holders = holders.into_iter().filter(|holder| around.live(*holder)).collect();
+    around.stream_holders = holders
+        .into_iter()
+        .filter(|holder| around.live(*holder))
+        .collect();
     around.starving_rows = read_ids(STARVING, &starving_rows)?;
-    around.unstamped = read(hindrances::DOING, &unstamped)?.pop().unwrap_or_default();
+    around.unstamped = read(hindrances::DOING, &unstamped)?
+        .pop()
+        .unwrap_or_default();
     around.partitions = read(hindrances::DOING, &partitions)?;
     hindrances::add_claims(&mut around, &idle, &map)?;
     Ok(around)
@@ -227,7 +274,13 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
 
 /// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round trip.
 pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
-    tx.foresee(ask_circumstances(tx).into_iter().chain(health::ask_all(tx, Extent::Quick)).collect()).await;
+    tx.foresee(
+        ask_circumstances(tx)
+            .into_iter()
+            .chain(health::ask_all(tx, Extent::Quick))
+            .collect(),
+    )
+    .await;
     circumstances(tx).await
 }
 
@@ -268,16 +321,25 @@ fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
         grouped_rows_block: tx.capabilities().grouped_rows_block(),
         split_inbox: tx.capabilities().split_inbox(),
         promotion: Promotion::default(),
-        perspective_partitions: tx.capabilities().column("wh_perspective_events", "partition_number"),
+        perspective_partitions: tx
+            .capabilities()
+            .column("wh_perspective_events", "partition_number"),
         ..Circumstances::default()
     }
 }
 
 /// Examines a row that has no stream.
-async fn examine_message(tx: &mut ReadTx<'_>, message: Uuid, examined: &mut StreamFacts) -> Result<()> {
+async fn examine_message(
+    tx: &mut ReadTx<'_>,
+    message: Uuid,
+    examined: &mut StreamFacts,
+) -> Result<()> {
     examined.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
     for row in readable(tx, &[message], None, &mut examined.gaps).await? {
-        let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
+        let lane = Lane {
+            table: row.row.table,
+            perspective: row.row.perspective_name.clone(),
+        };
         let counts = Counts {
             waiting: Some(1),
             followers: Some(0),
@@ -285,7 +347,12 @@ async fn examine_message(tx: &mut ReadTx<'_>, message: Uuid, examined: &mut Stre
             ahead: Some(0),
             ..Counts::default()
         };
-        examined.lanes.push(LaneFacts { lane, rows: vec![row], counts, asked: None });
+        examined.lanes.push(LaneFacts {
+            lane,
+            rows: vec![row],
+            counts,
+            asked: None,
+        });
     }
     Ok(())
 }
@@ -302,7 +369,9 @@ async fn examine_stream(
     if !tx.capabilities().outbox_stream_index() {
         scans.push((
             WorkTable::Outbox,
-            by_stream(OUTBOX_LANE, stream).bind(true).bind(tx.capabilities().grouped_rows_block()),
+            by_stream(OUTBOX_LANE, stream)
+                .bind(true)
+                .bind(tx.capabilities().grouped_rows_block()),
         ));
     }
     if !split || look.known.large_inbox && search.asked {
@@ -321,16 +390,26 @@ async fn examine_stream(
     // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
-        let scanned = tx.batch(LOOKING, [Statement::limit(search.scan_limit), scan]).await;
+        let scanned = tx
+            .batch(LOOKING, [Statement::limit(search.scan_limit), scan])
+            .await;
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
                     "searching the {table} timed out, so some of this stream's messages may be missing"
                 ));
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
-                    let lane = Lane { table, perspective: None };
+                    let lane = Lane {
+                        table,
+                        perspective: None,
+                    };
                     let counts = Counts::default();
-                    examined.lanes.push(LaneFacts { lane, rows: Vec::new(), counts, asked: None });
+                    examined.lanes.push(LaneFacts {
+                        lane,
+                        rows: Vec::new(),
+                        counts,
+                        asked: None,
+                    });
                 }
             }
             return Ok(());
@@ -357,7 +436,10 @@ fn within_limit<T>(result: Result<T>) -> Result<Option<T>> {
 
 fn lane_of(row: &LaneRow) -> Option<Lane> {
     let table = WorkTable::from_wh_name(&row.source_table)?;
-    Some(Lane { table, perspective: row.perspective_name.clone() })
+    Some(Lane {
+        table,
+        perspective: row.perspective_name.clone(),
+    })
 }
 
 /// Merges query results into the lanes. A later, more complete count replaces an earlier one.
@@ -373,7 +455,12 @@ fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
             ahead: row.ahead,
         };
         match lanes.iter_mut().find(|facts| facts.lane == lane) {
-            None => lanes.push(LaneFacts { lane, rows: Vec::new(), counts, asked: None }),
+            None => lanes.push(LaneFacts {
+                lane,
+                rows: Vec::new(),
+                counts,
+                asked: None,
+            }),
             Some(known) => {
                 let blockers = known.counts.blockers.max(counts.blockers);
                 if counts.waiting.is_some() {
@@ -392,23 +479,42 @@ async fn readable(
     table: Option<WorkTable>,
     gaps: &mut Vec<String>,
 ) -> Result<Vec<RowFacts>> {
-    let rows = surrounded(tx, ids, table).await?.into_iter().map(|(_, row)| row).collect();
+    let rows = surrounded(tx, ids, table)
+        .await?
+        .into_iter()
+        .map(|(_, row)| row)
+        .collect();
     let (rows, odd) = Decoded::split(rows);
     gaps.extend(odd.iter().map(ToString::to_string));
     Ok(rows)
 }
 
 /// Fetches the rows that `learned` names and adds them to their lanes.
-async fn fetch_rows(tx: &mut ReadTx<'_>, learned: &[LaneRow], examined: &mut StreamFacts) -> Result<()> {
+async fn fetch_rows(
+    tx: &mut ReadTx<'_>,
+    learned: &[LaneRow],
+    examined: &mut StreamFacts,
+) -> Result<()> {
     let StreamFacts { lanes, gaps, .. } = examined;
-    let known = |id: Uuid| lanes.iter().flat_map(|facts| &facts.rows).any(|facts| facts.row.message_id == id);
-    let mut ids: Vec<Uuid> =
-        learned.iter().flat_map(|row| row.ids.iter().copied()).filter(|id| !known(*id)).collect();
+    let known = |id: Uuid| {
+        lanes
+            .iter()
+            .flat_map(|facts| &facts.rows)
+            .any(|facts| facts.row.message_id == id)
+    };
+    let mut ids: Vec<Uuid> = learned
+        .iter()
+        .flat_map(|row| row.ids.iter().copied())
+        .filter(|id| !known(*id))
+        .collect();
     ids.sort_unstable();
     ids.dedup();
     let table = rows::only_table(learned.iter().map(|row| row.source_table.as_str()));
     for row in readable(tx, &ids, table, gaps).await? {
-        let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
+        let lane = Lane {
+            table: row.row.table,
+            perspective: row.row.perspective_name.clone(),
+        };
         let named = learned.iter().any(|learned| {
             lane_of(learned).as_ref() == Some(&lane) && learned.ids.contains(&row.row.message_id)
         });

@@ -18,7 +18,9 @@ queries! {
 
 /// Finds the earliest parked at-most-once occurrence in the outbox.
 fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
-    let outbox = lanes.iter_mut().find(|facts| facts.lane.table == WorkTable::Outbox)?;
+    let outbox = lanes
+        .iter_mut()
+        .find(|facts| facts.lane.table == WorkTable::Outbox)?;
     outbox
         .rows
         .iter_mut()
@@ -39,8 +41,12 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
     if !(tx.capabilities().table("wh_schedules") && tx.capabilities().table("wh_schedule_runs")) {
         return Ok(());
     }
-    let Some(facts) = occurrence(lanes) else { return Ok(()) };
-    let find = statement(OCCURRENCE).bind(facts.row.at_most_once.clone()).bind(facts.row.message_id);
+    let Some(facts) = occurrence(lanes) else {
+        return Ok(());
+    };
+    let find = statement(OCCURRENCE)
+        .bind(facts.row.at_most_once.clone())
+        .bind(facts.row.message_id);
     let found: OccurrenceRow = tx.row("read the schedule", find).await?;
     facts.occurrence = Some(Occurrence {
         schedule_key: found.schedule_key,
@@ -58,15 +64,27 @@ struct LaterCount {
 }
 
 /// Counts the occurrences waiting behind an at-most-once occurrence. Run this last, because it may time out.
-pub(super) async fn count_later(tx: &mut ReadTx<'_>, stream: Uuid, lanes: &mut [LaneFacts]) -> Result<()> {
-    let Some(facts) = occurrence(lanes) else { return Ok(()) };
+pub(super) async fn count_later(
+    tx: &mut ReadTx<'_>,
+    stream: Uuid,
+    lanes: &mut [LaneFacts],
+) -> Result<()> {
+    let Some(facts) = occurrence(lanes) else {
+        return Ok(());
+    };
     let count = statement(LATER_OCCURRENCES)
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.created_at);
-    let later = within_limit(tx.row::<LaterCount>("count the later occurrences", count).await)?;
+    let later = within_limit(
+        tx.row::<LaterCount>("count the later occurrences", count)
+            .await,
+    )?;
     if let Some(later) = later {
-        facts.occurrence.get_or_insert_with(Occurrence::default).later_occurrences = Some(later.later);
+        facts
+            .occurrence
+            .get_or_insert_with(Occurrence::default)
+            .later_occurrences = Some(later.later);
     }
     Ok(())
 }

@@ -46,10 +46,15 @@ struct DeadLetterRow {
 /// dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let dead_letters = tx.capabilities().dead_letters();
-    let mut resolved: Resolved = tx.row("find the stream", statement(RESOLVE).bind(id)).await?;
+    let mut resolved: Resolved = tx
+        .row("find the stream", statement(RESOLVE).bind(id))
+        .await?;
     if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
         let by_source = statement(BY_SOURCE).bind(id);
-        if let Some(found) = tx.optional::<DeadLetterRow>("find the stream", by_source).await? {
+        if let Some(found) = tx
+            .optional::<DeadLetterRow>("find the stream", by_source)
+            .await?
+        {
             resolved.source_table = Some(found.source_table);
             resolved.stream_id = found.stream_id;
             resolved.message_id = Some(found.message_id);
@@ -63,7 +68,11 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
 impl Resolved {
     /// The result for a stream id, with its number of unrecovered dead letters.
     pub(super) fn stream(dead_letters: i64) -> Self {
-        Self { is_stream: true, dead_letters, ..Self::default() }
+        Self {
+            is_stream: true,
+            dead_letters,
+            ..Self::default()
+        }
     }
 
     /// Whether an indexed lookup found the id. It misses streams that have only inbox rows or never-scheduled outbox

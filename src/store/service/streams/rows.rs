@@ -49,10 +49,15 @@ pub async fn surrounded(
         return Ok(Vec::new());
     }
     const DOING: &str = "read the rows";
-    let [rows, several, changed, held, owners] = tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
+    let [rows, several, changed, held, owners] =
+        tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
     let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually skipped.
-    let parks = if changed.is_empty() { Vec::new() } else { parks::latest(tx, ids).await? };
+    let parks = if changed.is_empty() {
+        Vec::new()
+    } else {
+        parks::latest(tx, ids).await?
+    };
     let several: Vec<Uuid> = read_ids(DOING, &several)?;
     for (_, row) in &mut rows {
         if let Decoded::Read(facts) = row {
@@ -77,7 +82,11 @@ pub async fn surrounded(
 }
 
 /// The queries behind [`surrounded`], for batching.
-pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Statement; 5] {
+pub(super) fn ask_surrounded(
+    tx: &ReadTx<'_>,
+    ids: &[Uuid],
+    table: Option<WorkTable>,
+) -> [Statement; 5] {
     let sql = match table {
         Some(WorkTable::Outbox) => ROWS_OUTBOX,
         Some(WorkTable::Inbox) => ROWS_INBOX,
@@ -86,7 +95,13 @@ pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTa
     };
     let several = statement(IN_SEVERAL_TABLES).bind(ids);
     let changed = parks::ask_changed(tx, ids);
-    [statement(sql).bind(ids), several, changed, hindrances::held(tx, ids), hindrances::owners(tx, ids)]
+    [
+        statement(sql).bind(ids),
+        several,
+        changed,
+        hindrances::held(tx, ids),
+        hindrances::owners(tx, ids),
+    ]
 }
 
 /// Returns the table if all names are the same.
@@ -98,7 +113,10 @@ pub(super) fn only_table<'t>(tables: impl Iterator<Item = &'t str>) -> Option<Wo
 impl FromRow<'_, PgRow> for RowFacts {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let work = WorkRow::from_row(row)?;
-        let event = match (row.try_get("event_missing")?, row.try_get::<Option<bool>, _>("stamped")?) {
+        let event = match (
+            row.try_get("event_missing")?,
+            row.try_get::<Option<bool>, _>("stamped")?,
+        ) {
             (true, _) => EventState::Missing,
             _ if row.try_get("body_missing")? => EventState::BodyMissing,
             (false, Some(false)) => EventState::Unstamped,
@@ -119,7 +137,9 @@ impl FromRow<'_, PgRow> for RowFacts {
             lock_instance_id: row.try_get("lock_instance_id")?,
             lock_expiry: row.try_get("lock_expiry")?,
             lock_reason: row.try_get("lock_reason")?,
-            rewinding: row.try_get::<Option<bool>, _>("rewinding")?.unwrap_or(false),
+            rewinding: row
+                .try_get::<Option<bool>, _>("rewinding")?
+                .unwrap_or(false),
             rewind_flagged_at: row.try_get("rewind_flagged_at")?,
         };
         Ok(Self {

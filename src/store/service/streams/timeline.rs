@@ -89,7 +89,14 @@ struct PositionRow {
 
 impl PositionRow {
     fn key(&self) -> EntryKey {
-        let Self { stream_id, place, at, tie, dead_letter_id, .. } = *self;
+        let Self {
+            stream_id,
+            place,
+            at,
+            tie,
+            dead_letter_id,
+            ..
+        } = *self;
         EntryKey {
             stream_id,
             table_number: place,
@@ -106,7 +113,10 @@ impl PositionRow {
             2 => WorkTable::Inbox,
             _ => WorkTable::Perspective,
         };
-        RowKey { table, message_id: self.message_id }
+        RowKey {
+            table,
+            message_id: self.message_id,
+        }
     }
 }
 
@@ -132,12 +142,19 @@ pub async fn timeline(
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
     let inbox = TIMELINE_INBOX;
-    let only_indexed = tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
+    let only_indexed =
+        tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
     if only_indexed {
-        parts::leave_out(tx, "outbox messages that are published or waiting to be grouped");
+        parts::leave_out(
+            tx,
+            "outbox messages that are published or waiting to be grouped",
+        );
     }
-    let mut statements =
-        vec![bind(TIMELINE_OUTBOX).bind(only_indexed), bind(inbox), bind(TIMELINE_PERSPECTIVE)];
+    let mut statements = vec![
+        bind(TIMELINE_OUTBOX).bind(only_indexed),
+        bind(inbox),
+        bind(TIMELINE_PERSPECTIVE),
+    ];
     if tx.capabilities().dead_letters() {
         statements.push(bind(TIMELINE_DEAD_LETTERS));
     }
@@ -152,8 +169,9 @@ pub async fn timeline(
 
 /// Fetches the rows and dead letters themselves.
 async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<Entry>> {
-    let (work, dead): (Vec<&PositionRow>, Vec<&PositionRow>) =
-        placed.iter().partition(|placed| placed.dead_letter_id.is_nil());
+    let (work, dead): (Vec<&PositionRow>, Vec<&PositionRow>) = placed
+        .iter()
+        .partition(|placed| placed.dead_letter_id.is_nil());
     let ids: Vec<Uuid> = work.iter().map(|placed| placed.message_id).collect();
     let dead: Vec<Uuid> = dead.iter().map(|placed| placed.dead_letter_id).collect();
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
@@ -161,8 +179,14 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<E
     let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
     if !dead.is_empty() {
         let find = dead_letters::by_id(dead, Ids::DeadLetters);
-        let found = tx.keyed::<LetterKey, _>("read the dead letters", "dead_letter_id", find).await?;
-        letters.extend(found.into_iter().map(|(key, letter)| (key.dead_letter_id, letter)));
+        let found = tx
+            .keyed::<LetterKey, _>("read the dead letters", "dead_letter_id", find)
+            .await?;
+        letters.extend(
+            found
+                .into_iter()
+                .map(|(key, letter)| (key.dead_letter_id, letter)),
+        );
     }
     Ok(placed
         .into_iter()
@@ -172,7 +196,8 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<E
             position: placed.position,
             before: placed.before,
             what: if placed.dead_letter_id.is_nil() {
-                rows.remove(&placed.row()).map(|row| row.map(|facts| EntryContent::Row(Box::new(facts))))
+                rows.remove(&placed.row())
+                    .map(|row| row.map(|facts| EntryContent::Row(Box::new(facts))))
             } else {
                 let letter = letters.remove(&placed.dead_letter_id);
                 letter.map(|row| row.map(|letter| EntryContent::DeadLetter(Box::new(letter))))
@@ -209,7 +234,12 @@ pub async fn matching(
     limit: i64,
 ) -> Result<Matches> {
     // Fetch one extra row to learn whether there are more.
-    let search = |sql| statement(sql).bind(filters::conditions(clauses)).bind(limit + 1).bind(stream);
+    let search = |sql| {
+        statement(sql)
+            .bind(filters::conditions(clauses))
+            .bind(limit + 1)
+            .bind(stream)
+    };
     let mut searches = vec![search(MATCHING_MESSAGES)];
     if tx.capabilities().table("wh_event_store") {
         searches.push(search(MATCHING_EVENTS));
@@ -220,19 +250,29 @@ pub async fn matching(
             stream_ids: stream.into_iter().collect(),
             ..MessageFilter::default()
         };
-        let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
+        let filter = DeadLetterFilter {
+            messages,
+            ..DeadLetterFilter::default()
+        };
         let sql = MATCHING_DEAD_LETTERS;
-        let search =
-            filters::dead_letters(sql, &filter, &Admitted::ANY, FilterContext::by(tx)).bind(limit + 1);
+        let search = filters::dead_letters(sql, &filter, &Admitted::ANY, FilterContext::by(tx))
+            .bind(limit + 1);
         searches.push(search);
     }
-    let mut matches = Matches { messages: Vec::new(), more: false };
+    let mut matches = Matches {
+        messages: Vec::new(),
+        more: false,
+    };
     for search in searches {
         let mut found = tx.rows::<Match>("search the documents", search).await?;
         let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
         matches.more |= found.len() > wanted;
         found.truncate(wanted);
-        matches.messages.extend(found.into_iter().map(|found| (found.message_id, found.stream_id)));
+        matches.messages.extend(
+            found
+                .into_iter()
+                .map(|found| (found.message_id, found.stream_id)),
+        );
     }
     Ok(matches)
 }

@@ -22,9 +22,18 @@ struct ReleasedCount {
 ///
 /// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded must not change. A
 /// retry item by item would not help, because each call releases them all.
-pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
-    let release = statement(RELEASE).bind(fingerprint.to_owned()).bind(stagger);
-    let ReleasedCount { released } = tx.row("release the dead letters through the service", release).await?;
+pub async fn release(
+    tx: &mut AuditedTx<'_>,
+    fingerprint: &str,
+    stagger: i32,
+    expected: usize,
+) -> Result<()> {
+    let release = statement(RELEASE)
+        .bind(fingerprint.to_owned())
+        .bind(stagger);
+    let ReleasedCount { released } = tx
+        .row("release the dead letters through the service", release)
+        .await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());
     }

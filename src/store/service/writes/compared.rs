@@ -61,7 +61,12 @@ pub async fn dead_letters(
 }
 
 /// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead letters.
-pub fn ask(tx: &ReadTx<'_>, table: Option<WorkTable>, operation: Uuid, ordinals: &[i32]) -> Statement {
+pub fn ask(
+    tx: &ReadTx<'_>,
+    table: Option<WorkTable>,
+    operation: Uuid,
+    ordinals: &[i32],
+) -> Statement {
     let sql = table.map_or_else(dead_letters_sql, |table| rows_sql(tx, table));
     sql.bind(operation).bind(ordinals).bind(Vec::<Value>::new())
 }
@@ -89,7 +94,9 @@ async fn compare(
         return Ok(BTreeMap::new());
     }
     let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
-    let rows: Vec<RowDifference> = tx.rows("compare the rows with the saved rows", compare).await?;
+    let rows: Vec<RowDifference> = tx
+        .rows("compare the rows with the saved rows", compare)
+        .await?;
     Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
 }
 
@@ -134,7 +141,10 @@ pub async fn check_rows(
         WorkTable::Inbox => &["wh_inbox", "wh_inbox_state"],
         _ => &[table.wh_name()],
     };
-    let items = items.into_iter().map(|item| (item.ordinal, item.columns)).collect();
+    let items = items
+        .into_iter()
+        .map(|item| (item.ordinal, item.columns))
+        .collect();
     check(tx, sql, tables, operation, items).await
 }
 
@@ -144,7 +154,14 @@ pub async fn check_dead_letters(
     operation: Uuid,
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
-    check(tx, dead_letters_sql(), &["wh_dead_letters"], operation, items).await
+    check(
+        tx,
+        dead_letters_sql(),
+        &["wh_dead_letters"],
+        operation,
+        items,
+    )
+    .await
 }
 
 async fn check(
@@ -155,7 +172,10 @@ async fn check(
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
     let (ordinals, given): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
-    for row in compare(tx, sql, operation, &ordinals, given).await?.into_values() {
+    for row in compare(tx, sql, operation, &ordinals, given)
+        .await?
+        .into_values()
+    {
         if !row.here {
             return Err(deviation(&format!("it is not in {}", tables[0])));
         }
@@ -163,7 +183,11 @@ async fn check(
         let known = |column: &String| tables.iter().any(|table| is_known(table, column));
         let columns: Vec<String> = row.columns.into_iter().filter(known).collect();
         if !columns.is_empty() {
-            return Err(deviation(&format!("unexpected {} in {}", columns.join(", "), tables[0])));
+            return Err(deviation(&format!(
+                "unexpected {} in {}",
+                columns.join(", "),
+                tables[0]
+            )));
         }
     }
     Ok(())
@@ -182,8 +206,14 @@ pub(super) async fn expect_no_deviations<const N: usize>(
 ) -> Result<()> {
     let doing = "verify the result";
     for rows in tx.batch(doing, looks).await? {
-        if let Some(found) = read::<Deviation>(doing, &rows)?.iter().min_by_key(|found| found.id) {
-            return Err(deviation(&format!("dead letter {}: {}", found.id, found.wrong)));
+        if let Some(found) = read::<Deviation>(doing, &rows)?
+            .iter()
+            .min_by_key(|found| found.id)
+        {
+            return Err(deviation(&format!(
+                "dead letter {}: {}",
+                found.id, found.wrong
+            )));
         }
     }
     Ok(())

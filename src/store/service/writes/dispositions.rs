@@ -95,10 +95,16 @@ pub async fn decide(
     let call = match decision {
         Decision::Hold => bind_expected_state(HOLD, letters),
         Decision::GiveUp => bind_expected_state(GIVE_UP, letters),
-        Decision::Recover => bind_expected_state(SCHEDULE, letters)
-            .bind(letters.iter().map(|(_, next_at)| *next_at).collect::<Vec<_>>()),
+        Decision::Recover => bind_expected_state(SCHEDULE, letters).bind(
+            letters
+                .iter()
+                .map(|(_, next_at)| *next_at)
+                .collect::<Vec<_>>(),
+        ),
     };
-    let called: Vec<Uuid> = tx.ids(&format!("call {}", decision.function()), call).await?;
+    let called: Vec<Uuid> = tx
+        .ids(&format!("call {}", decision.function()), call)
+        .await?;
     let follows_message = tx.capabilities().recovery().follows_message;
     let decided = statement(DISPOSITIONS_DECIDED)
         .bind(called.clone())
@@ -126,9 +132,24 @@ pub async fn decide(
 
 fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement {
     statement(sql)
-        .bind(letters.iter().map(|(letter, _)| letter.dead_letter_id).collect::<Vec<_>>())
-        .bind(letters.iter().map(|(letter, _)| letter.recovery_status.as_i32()).collect::<Vec<_>>())
-        .bind(letters.iter().map(|(letter, _)| letter.disposition.as_i32()).collect::<Vec<_>>())
+        .bind(
+            letters
+                .iter()
+                .map(|(letter, _)| letter.dead_letter_id)
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            letters
+                .iter()
+                .map(|(letter, _)| letter.recovery_status.as_i32())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            letters
+                .iter()
+                .map(|(letter, _)| letter.disposition.as_i32())
+                .collect::<Vec<_>>(),
+        )
 }
 
 /// Appends a line to the notes, and returns the new states.
@@ -137,19 +158,36 @@ pub async fn note(
     ids: &[Uuid],
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let noted = statement(NOTED).bind(ids.to_vec()).bind(entry.actor.to_owned()).bind(entry.text.to_owned());
+    let noted = statement(NOTED)
+        .bind(ids.to_vec())
+        .bind(entry.actor.to_owned())
+        .bind(entry.text.to_owned());
     change(tx, "add the note", noted).await
 }
 
 /// The statuses that the service's generation sweep skips. Versions with campaigns also skip held dead letters.
 pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
-    let held = tx.capabilities().recovery().sweep_keeps_held.then_some(RecoveryStatus::HELD);
-    held.into_iter().chain([RecoveryStatus::GIVEN_UP]).map(RecoveryStatus::as_i32).collect()
+    let held = tx
+        .capabilities()
+        .recovery()
+        .sweep_keeps_held
+        .then_some(RecoveryStatus::HELD);
+    held.into_iter()
+        .chain([RecoveryStatus::GIVEN_UP])
+        .map(RecoveryStatus::as_i32)
+        .collect()
 }
 
 /// The dead letters among `ids` that the service's sweep for `generation` would take.
-pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> Result<BTreeSet<Uuid>> {
-    let look = statement(SWEEPABLE).bind(ids.to_vec()).bind(generation.to_owned()).bind(left_by_sweep(tx));
+pub async fn sweepable(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    generation: &str,
+) -> Result<BTreeSet<Uuid>> {
+    let look = statement(SWEEPABLE)
+        .bind(ids.to_vec())
+        .bind(generation.to_owned())
+        .bind(left_by_sweep(tx));
     tx.ids("preview the sweep", look).await
 }
 
@@ -176,29 +214,47 @@ async fn change(
     doing: &str,
     images: Statement,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let changed = images.update(tx, doing, "wh_dead_letters", &DECIDED).await?;
+    let changed = images
+        .update(tx, doing, "wh_dead_letters", &DECIDED)
+        .await?;
     left(tx, &changed).await
 }
 
 /// Reads the columns of dead letters that operators and recovery change.
-pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, LetterState>> {
+pub(super) async fn left(
+    tx: &mut ReadTx<'_>,
+    ids: &BTreeSet<Uuid>,
+) -> Result<BTreeMap<Uuid, LetterState>> {
     let look = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
     let states: Vec<State> = tx.rows("read the dead letters", look).await?;
-    let left =
-        |row: State| (row.id, LetterState { next_recovery_at: row.next_recovery_at, state: row.state.0 });
+    let left = |row: State| {
+        (
+            row.id,
+            LetterState {
+                next_recovery_at: row.next_recovery_at,
+                state: row.state.0,
+            },
+        )
+    };
     Ok(states.into_iter().map(left).collect())
 }
 
 /// Looks up when dead letters were due before one of our operations held them or gave them up. Other dead letters are
 /// omitted.
-pub async fn due_before_hold(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Option<Instant>>> {
+pub async fn due_before_hold(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, Option<Instant>>> {
     if !tx.capabilities().operator_schema {
         return Ok(BTreeMap::new());
     }
     let service = tx.capabilities().service.clone();
     let before = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
     let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;
-    Ok(before.into_iter().map(|row| (row.id, row.next_recovery_at)).collect())
+    Ok(before
+        .into_iter()
+        .map(|row| (row.id, row.next_recovery_at))
+        .collect())
 }
 
 #[derive(FromRow)]

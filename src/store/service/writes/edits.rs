@@ -80,7 +80,12 @@ pub async fn send(
         .bind(edit.message_id)
         .bind(edit.old_body.clone())
         .bind(edit.new_body.clone())
-        .insert(tx, "create the edited message", "wh_dead_letters", &Columns::Known)
+        .insert(
+            tx,
+            "create the edited message",
+            "wh_dead_letters",
+            &Columns::Known,
+        )
         .await?;
     if made.is_empty() {
         return Ok(EditOutcome::Moved);
@@ -88,9 +93,12 @@ pub async fn send(
     // Copy the other columns from the old message, because neither the new body nor the event store has them.
     let look = COLUMNS;
     let look = about(statement(look), std::slice::from_ref(old)).bind(restore_priority);
-    let OriginalColumns { columns: Json(mut columns) } = tx.row("read the original message", look).await?;
+    let OriginalColumns {
+        columns: Json(mut columns),
+    } = tx.row("read the original message", look).await?;
     // A new message has no event and is unpublished, whatever the original's status.
-    columns["status"] = json!(columns["status"].as_i64().unwrap_or_default() & !STORED_OR_PUBLISHED);
+    columns["status"] =
+        json!(columns["status"].as_i64().unwrap_or_default() & !STORED_OR_PUBLISHED);
     let new = Replayed {
         dead_letter_id: draft,
         message_id: edit.message_id,
@@ -104,12 +112,26 @@ pub async fn send(
         // The service linked the row to the temporary dead letter, which is about to be deleted.
         let unlinked = json!({"recovered_from_dead_letter_id": null});
         rows::named([(edit.message_id, unlinked)].into_iter())
-            .update(tx, "turn it into a new message", "wh_outbox", &["recovered_from_dead_letter_id"])
+            .update(
+                tx,
+                "turn it into a new message",
+                "wh_outbox",
+                &["recovered_from_dead_letter_id"],
+            )
             .await?;
-    } else if !replay::put_back(tx, table, &[new], restore_priority).await?.contains(&edit.message_id) {
+    } else if !replay::put_back(tx, table, &[new], restore_priority)
+        .await?
+        .contains(&edit.message_id)
+    {
         return Err(Error::bug("the edited message already exists"));
     }
-    let discarded = rows::remove(tx, "clean up after the edit", "wh_dead_letters", vec![draft]).await?;
+    let discarded = rows::remove(
+        tx,
+        "clean up after the edit",
+        "wh_dead_letters",
+        vec![draft],
+    )
+    .await?;
     if discarded.is_empty() {
         return Err(Error::bug("the edit's dead letter no longer exists"));
     }

@@ -34,11 +34,19 @@ pub async fn import(
     let messages: Vec<Uuid> = arrivals.iter().map(|one| one.source_id).collect();
     let others = linked::look(tx, &messages).await?;
     let mut before = Progress::default();
-    before.read(tx, arrivals.iter().filter_map(|one| one.collective_event)).await?;
+    before
+        .read(tx, arrivals.iter().filter_map(|one| one.collective_event))
+        .await?;
     // The insert marks an event as abandoned even if its dead letter is recovered, and nothing would clear that mark.
     let mut unmarked = Progress::default();
     unmarked
-        .read(tx, arrivals.iter().filter(|one| one.recovered).filter_map(|one| one.collective_event))
+        .read(
+            tx,
+            arrivals
+                .iter()
+                .filter(|one| one.recovered)
+                .filter_map(|one| one.collective_event),
+        )
         .await?;
     let imported = statement(IMPORTED)
         .bind(lines.to_vec())
@@ -46,16 +54,23 @@ pub async fn import(
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
     let doing = "insert the dead letters";
-    let inserted = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
+    let inserted = imported
+        .insert(tx, doing, "wh_dead_letters", &Columns::Known)
+        .await?;
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
     let inserted = dispositions::left(tx, &inserted).await?;
-    let inserted: BTreeMap<Uuid, Value> = inserted.into_iter().map(|(id, left)| (id, left.state)).collect();
+    let inserted: BTreeMap<Uuid, Value> = inserted
+        .into_iter()
+        .map(|(id, left)| (id, left.state))
+        .collect();
     let look = statement(IMPORT_LOOK).bind(lines.to_vec());
     let there: Vec<Arrival> = tx.rows("verify the result", look).await?;
     let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
     let other = there.iter().find(|one| {
-        inserted.get(&one.dead_letter_id).is_some_and(|state| !one.same || hold && one.open && !held(state))
+        inserted
+            .get(&one.dead_letter_id)
+            .is_some_and(|state| !one.same || hold && one.open && !held(state))
     });
     if let Some(one) = other {
         return Err(compared::deviation(&format!(
@@ -64,8 +79,7 @@ pub async fn import(
         )));
     }
     let after = |one: &Arrival| {
-        let mut after =
-            json!({"dead_letter_id": one.dead_letter_id, "left": inserted.get(&one.dead_letter_id)?});
+        let mut after = json!({"dead_letter_id": one.dead_letter_id, "left": inserted.get(&one.dead_letter_id)?});
         before.record(one.collective_event, &mut after);
         Some((one.dead_letter_id, after))
     };

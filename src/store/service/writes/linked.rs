@@ -32,7 +32,9 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
         return Ok(Vec::new());
     }
     let look = statement(LINKED).bind(messages.to_vec());
-    let images: Vec<Image> = tx.rows("read the messages' other dead letters", look).await?;
+    let images: Vec<Image> = tx
+        .rows("read the messages' other dead letters", look)
+        .await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
@@ -41,12 +43,21 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     if images.is_empty() {
         return Ok(Vec::new());
     }
-    let letter = |image: &Value| image["dead_letter_id"].as_str().and_then(|id| id.parse().ok());
+    let letter = |image: &Value| {
+        image["dead_letter_id"]
+            .as_str()
+            .and_then(|id| id.parse().ok())
+    };
     let letters: Vec<Uuid> = images.iter().filter_map(letter).collect();
     dead_letters::lock(tx, &letters, true).await?;
     let restored = statement(RELINKED)
         .bind(images.clone())
-        .update(tx, "restore the messages' other dead letters", "wh_dead_letters", &DECIDED)
+        .update(
+            tx,
+            "restore the messages' other dead letters",
+            "wh_dead_letters",
+            &DECIDED,
+        )
         .await?;
     Ok(restored.into_iter().collect())
 }

@@ -44,16 +44,24 @@ const ALL_HANDLERS: &str = "*";
 
 /// The collective event that a work row applies.
 pub fn event_of(row: &WorkRow) -> Option<Uuid> {
-    row.event_id.filter(|_| row.perspective_name.as_deref() == Some("__collective__"))
+    row.event_id
+        .filter(|_| row.perspective_name.as_deref() == Some("__collective__"))
 }
 
 /// The collective events of those dead letters that have one, by dead letter.
-pub async fn events_of_letters(tx: &mut ReadTx<'_>, letters: Vec<Uuid>) -> Result<BTreeMap<Uuid, Uuid>> {
+pub async fn events_of_letters(
+    tx: &mut ReadTx<'_>,
+    letters: Vec<Uuid>,
+) -> Result<BTreeMap<Uuid, Uuid>> {
     if letters.is_empty() || !is_kept(tx) {
         return Ok(BTreeMap::new());
     }
     let ask = statement(EVENTS).bind(letters);
-    Ok(tx.rows::<(Uuid, Uuid)>("look for collective events", ask).await?.into_iter().collect())
+    Ok(tx
+        .rows::<(Uuid, Uuid)>("look for collective events", ask)
+        .await?
+        .into_iter()
+        .collect())
 }
 
 fn is_kept(tx: &ReadTx<'_>) -> bool {
@@ -66,15 +74,21 @@ pub struct Progress(BTreeMap<Uuid, Vec<Value>>);
 
 impl Progress {
     /// Adds the current rows of these events.
-    pub async fn read(&mut self, tx: &mut ReadTx<'_>, events: impl Iterator<Item = Uuid>) -> Result<()> {
+    pub async fn read(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        events: impl Iterator<Item = Uuid>,
+    ) -> Result<()> {
         let events: Vec<Uuid> = events.collect();
         if events.is_empty() || !is_kept(tx) {
             return Ok(());
         }
         let ask = statement(ROWS).bind(events);
-        let rows: Vec<(Uuid, Json<Vec<Value>>)> =
-            tx.rows("read the progress of collective events", ask).await?;
-        self.0.extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
+        let rows: Vec<(Uuid, Json<Vec<Value>>)> = tx
+            .rows("read the progress of collective events", ask)
+            .await?;
+        self.0
+            .extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
         Ok(())
     }
 
@@ -88,16 +102,24 @@ impl Progress {
     /// Whether a handler has applied the event to some rows but not to all.
     pub fn is_partial(&self, event: Uuid) -> bool {
         let is_partial = |row: &Value| row["completed"] == false && !row["through_id"].is_null();
-        self.0.get(&event).is_some_and(|rows| rows.iter().any(is_partial))
+        self.0
+            .get(&event)
+            .is_some_and(|rows| rows.iter().any(is_partial))
     }
 
     /// Undoes the marks of an event's dead letter. `saved` has the rows from before it was inserted, unless an older
     /// version made the record. Only the marks are taken from them, because the event may have made progress since.
     pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
-        let Some(rows) = self.0.get_mut(&event) else { return };
+        let Some(rows) = self.0.get_mut(&event) else {
+            return;
+        };
         let was_abandoned = |row: &Value| {
             let is_same = |before: &&Value| before["entry_key"] == row["entry_key"];
-            saved.into_iter().flatten().find(is_same).is_some_and(|before| before["abandoned"] == true)
+            saved
+                .into_iter()
+                .flatten()
+                .find(is_same)
+                .is_some_and(|before| before["abandoned"] == true)
         };
         rows.retain(|row| row["entry_key"] != ALL_HANDLERS || was_abandoned(row));
         for row in rows {
@@ -107,9 +129,14 @@ impl Progress {
 
     /// Adds the saved rows that were deleted along with an event's dead letter.
     pub fn add_deleted(&mut self, event: Uuid, saved: &[Value]) {
-        let Some(rows) = self.0.get_mut(&event) else { return };
+        let Some(rows) = self.0.get_mut(&event) else {
+            return;
+        };
         for row in saved.iter().filter(|row| row["abandoned"] == true) {
-            if rows.iter().all(|present| present["entry_key"] != row["entry_key"]) {
+            if rows
+                .iter()
+                .all(|present| present["entry_key"] != row["entry_key"])
+            {
                 rows.push(row.clone());
             }
         }
@@ -123,6 +150,8 @@ impl Progress {
         let events: Vec<Uuid> = self.0.keys().copied().collect();
         let rows: Value = self.0.into_values().flatten().collect();
         let write = statement(WRITE).bind(events).bind(rows);
-        tx.execute("restore the progress of collective events", write).await.map(drop)
+        tx.execute("restore the progress of collective events", write)
+            .await
+            .map(drop)
     }
 }

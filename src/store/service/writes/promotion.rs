@@ -122,8 +122,14 @@ struct Library {
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let find = statement(LIBRARY_VERSIONS).bind(live);
-    let mut versions: Vec<Library> = tx.rows("check which Whizbang version the instances run", find).await?;
-    Ok(if versions.len() == 1 { versions.remove(0).version } else { None })
+    let mut versions: Vec<Library> = tx
+        .rows("check which Whizbang version the instances run", find)
+        .await?;
+    Ok(if versions.len() == 1 {
+        versions.remove(0).version
+    } else {
+        None
+    })
 }
 
 /// The events that are missing from the event store.
@@ -154,11 +160,17 @@ pub async fn move_rows(
     }
     // At least one failed. Retry them one by one, so that the others still move.
     let mut refused = BTreeMap::new();
-    for ((&id, &dead_letter_id), &reason) in
-        rows.ids.iter().zip(&rows.dead_letter_ids).zip(&rows.failure_reasons)
+    for ((&id, &dead_letter_id), &reason) in rows
+        .ids
+        .iter()
+        .zip(&rows.dead_letter_ids)
+        .zip(&rows.failure_reasons)
     {
-        let row =
-            Move { ids: vec![id], dead_letter_ids: vec![dead_letter_id], failure_reasons: vec![reason] };
+        let row = Move {
+            ids: vec![id],
+            dead_letter_ids: vec![dead_letter_id],
+            failure_reasons: vec![reason],
+        };
         if let Err(why) = attempt(tx, table, &row, generation).await? {
             refused.insert(id, why);
         }
@@ -177,8 +189,9 @@ async fn attempt(
         let call = call(tx, table, rows, generation);
         let moved: Vec<Moved> = tx.rows("dead-letter the row", call).await?;
         let expected: BTreeMap<_, _> = rows.ids.iter().zip(&rows.dead_letter_ids).collect();
-        let as_expected =
-            |row: &Moved| row.moved.is_some() && expected.get(&row.id).copied() == row.moved.as_ref();
+        let as_expected = |row: &Moved| {
+            row.moved.is_some() && expected.get(&row.id).copied() == row.moved.as_ref()
+        };
         if moved.len() == rows.ids.len() && moved.iter().all(as_expected) {
             return Ok(());
         }
@@ -192,8 +205,8 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables it began to at about the time this column
     // was added (facts §0: 118 to 121). If that guess is wrong, `correct_texts` corrects the result.
-    let adds_error =
-        table != WorkTable::Outbox && capabilities.column("wh_message_deduplication", "observation_count");
+    let adds_error = table != WorkTable::Outbox
+        && capabilities.column("wh_message_deduplication", "observation_count");
     statement(MOVE)
         .bind(rows.ids.clone())
         .bind(rows.dead_letter_ids.clone())
@@ -208,7 +221,9 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
     let find = statement(OTHER_TEXTS).bind(operation);
-    let ids: Vec<Uuid> = tx.ids("compare the errors", find.bind(dead_letter_ids.to_vec())).await?;
+    let ids: Vec<Uuid> = tx
+        .ids("compare the errors", find.bind(dead_letter_ids.to_vec()))
+        .await?;
     if ids.is_empty() {
         return Ok(());
     }
@@ -221,7 +236,11 @@ pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> 
 }
 
 /// The columns that describe a dead letter's error.
-const ERROR: [&str; 3] = ["error_text", "error_fingerprint", "error_fingerprint_version"];
+const ERROR: [&str; 3] = [
+    "error_text",
+    "error_fingerprint",
+    "error_fingerprint_version",
+];
 
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older ones, from which it
 /// would otherwise recover the messages.

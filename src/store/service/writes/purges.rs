@@ -63,29 +63,49 @@ pub struct Purged {
 /// Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let look = statement(PURGEABLE).bind(ids.to_vec());
-    let finished: Vec<Uuid> = tx.ids("check which dead letters are finished", look).await?;
+    let finished: Vec<Uuid> = tx
+        .ids("check which dead letters are finished", look)
+        .await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
 
 /// Deletes all dead letters of these streams without saving them. Returns their number by stream.
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
     let erase = statement(ERASE).bind(streams.to_vec());
-    Ok(tx.rows::<(Uuid, i64)>("delete the dead letters", erase).await?.into_iter().collect())
+    Ok(tx
+        .rows::<(Uuid, i64)>("delete the dead letters", erase)
+        .await?
+        .into_iter()
+        .collect())
 }
 
 /// Looks up these dead letters in the audit log of the operation `purge`.
-pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Purged>> {
+pub async fn purged(
+    tx: &mut ReadTx<'_>,
+    purge: Uuid,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, Purged>> {
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
     let service = tx.capabilities().service.clone();
-    let look = statement(PURGED).bind(purge).bind(ids.to_vec()).bind(service);
+    let look = statement(PURGED)
+        .bind(purge)
+        .bind(ids.to_vec())
+        .bind(service);
     let found: Vec<Purged> = tx.rows("read the purged dead letters", look).await?;
-    Ok(found.into_iter().map(|row| (row.dead_letter_id, row)).collect())
+    Ok(found
+        .into_iter()
+        .map(|row| (row.dead_letter_id, row))
+        .collect())
 }
 
 /// Reinserts purged dead letters, skipping those that exist again, and returns their ids. Fails (1) if a stored row
 /// differs from the audit log.
-pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) -> Result<BTreeSet<Uuid>> {
+pub async fn restore(
+    tx: &mut AuditedTx<'_>,
+    purge: Uuid,
+    purged: &[&Purged],
+) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;
     let progress = progress_to_restore(tx, purged).await?;
@@ -97,7 +117,9 @@ pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) ->
         .await?;
     linked::restore(tx, others).await?;
     progress.write(tx).await?;
-    let came = purged.iter().filter(|purged| restored.contains(&purged.dead_letter_id));
+    let came = purged
+        .iter()
+        .filter(|purged| restored.contains(&purged.dead_letter_id));
     let as_it_was = came.map(|purged| (purged.ordinal, json!({}))).collect();
     compared::check_dead_letters(tx, purge, as_it_was).await?;
     Ok(restored)
@@ -108,9 +130,13 @@ pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) ->
 /// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up, the marks stay if the
 /// purge saved nothing better.
 async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<Progress> {
-    let known = purged.iter().filter(|one| one.recovered || one.progress.is_some());
+    let known = purged
+        .iter()
+        .filter(|one| one.recovered || one.progress.is_some());
     let mut progress = Progress::default();
-    progress.read(tx, known.filter_map(|one| one.collective_event)).await?;
+    progress
+        .read(tx, known.filter_map(|one| one.collective_event))
+        .await?;
     for one in purged {
         if let Some((event, saved)) = one.collective_event.zip(one.progress.as_ref()) {
             progress.add_deleted(event, saved);

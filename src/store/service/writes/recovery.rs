@@ -78,13 +78,17 @@ struct StreamPartition {
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(PARTITIONS);
     let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", look).await?;
-    let samples: Vec<(i32, i32)> =
-        samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
+    let samples: Vec<(i32, i32)> = samples
+        .into_iter()
+        .map(|sample| (sample.hash, sample.partition_number))
+        .collect();
     partitions::count(&samples).ok_or_else(|| {
-        Error::schema("cannot determine the service's partition count from its streams").hint(format!(
-            "let the service recover the dead letters, one at a time for each stream: {}",
-            command!("dlq retry-by-service ID")
-        ))
+        Error::schema("cannot determine the service's partition count from its streams").hint(
+            format!(
+                "let the service recover the dead letters, one at a time for each stream: {}",
+                command!("dlq retry-by-service ID")
+            ),
+        )
     })
 }
 
@@ -102,7 +106,12 @@ pub async fn recover(
         // ourselves.
         about(statement(COMPLETED), replays)
             .bind(false)
-            .update(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
+            .update(
+                tx,
+                "complete the dead letters",
+                "wh_dead_letters",
+                &["envelope"],
+            )
             .await?;
     }
     let pending = statement(MAKE_PENDING).bind(letters.clone()).bind(false);
@@ -113,14 +122,23 @@ pub async fn recover(
         statement(RECOVER).bind(letters.clone()).bind(partitions)
     };
     let doing = "recover the dead letters through the service";
-    let [_, recovered] =
-        tx.batch(doing, [pending.doing("mark the dead letters as pending"), recover]).await?;
+    let [_, recovered] = tx
+        .batch(
+            doing,
+            [pending.doing("mark the dead letters as pending"), recover],
+        )
+        .await?;
     let recovered: Vec<Recovered> = read(doing, &recovered)?;
-    let declined: Vec<Uuid> =
-        recovered.iter().filter(|one| one.recovered != Some(true)).map(|one| one.id).collect();
+    let declined: Vec<Uuid> = recovered
+        .iter()
+        .filter(|one| one.recovered != Some(true))
+        .map(|one| one.id)
+        .collect();
     if let Some(first) = declined.first() {
-        let message =
-            format!("the service declined to recover {} dead letters, starting with {first}", declined.len());
+        let message = format!(
+            "the service declined to recover {} dead letters, starting with {first}",
+            declined.len()
+        );
         return Err(Error::new(ExitStatus::Failed, message).hint("check wh_log for details"));
     }
     if table == WorkTable::Outbox {
@@ -128,7 +146,12 @@ pub async fn recover(
     }
     let has_positions =
         table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
-    let positions = statement(if has_positions { POSITION_TAKEN } else { NOTHING }).bind(&letters);
+    let positions = statement(if has_positions {
+        POSITION_TAKEN
+    } else {
+        NOTHING
+    })
+    .bind(&letters);
     let linked = match table {
         WorkTable::Outbox => statement(CAME_OUT_LINKED_OUTBOX).bind(letters),
         WorkTable::Inbox => {
@@ -137,7 +160,8 @@ pub async fn recover(
         }
         WorkTable::Perspective => statement(CAME_OUT_LINKED_PERSPECTIVE).bind(letters),
     };
-    compared::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked]).await
+    compared::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked])
+        .await
 }
 
 /// Makes dead letters due so that the running service recovers them, since only it knows an inbox message's handler and
@@ -147,25 +171,36 @@ pub async fn recover(
 /// the dead letter, and an import from a broker may lack it.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
-    tx.execute("mark the dead letters as pending", statement(MAKE_PENDING).bind(ids).bind(true)).await?;
+    tx.execute(
+        "mark the dead letters as pending",
+        statement(MAKE_PENDING).bind(ids).bind(true),
+    )
+    .await?;
 
     let asked = |&(id, stream_id): &(Uuid, Option<Uuid>)| {
-        let mut columns =
-            json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
+        let mut columns = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
         if let Some(stream_id) = stream_id {
             columns["stream_id"] = json!(stream_id);
         }
         (id, columns)
     };
     let given = rows::named(letters.iter().map(asked))
-        .update(tx, "hand the dead letters to the service", "wh_dead_letters", &handed_over_columns())
+        .update(
+            tx,
+            "hand the dead letters to the service",
+            "wh_dead_letters",
+            &handed_over_columns(),
+        )
         .await?;
     let left = dispositions::left(tx, &given).await?;
-    let due = |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
+    let due =
+        |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
     if left.values().filter(due).count() == letters.len() {
         Ok(())
     } else {
-        Err(compared::deviation("a dead letter handed to the service for recovery is not due"))
+        Err(compared::deviation(
+            "a dead letter handed to the service for recovery is not due",
+        ))
     }
 }
 
@@ -178,7 +213,12 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
         (one.message_id, given)
     };
     rows::named(replays.iter().map(given))
-        .update(tx, "set the message order", "wh_outbox", &["created_at", "emission_position"])
+        .update(
+            tx,
+            "set the message order",
+            "wh_outbox",
+            &["created_at", "emission_position"],
+        )
         .await?;
     Ok(())
 }
@@ -187,5 +227,8 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let look = statement(SUPERSEDED).bind(ids.to_vec());
     let images: Vec<super::replay::Image> = tx.rows("read the dead letters", look).await?;
-    Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
+    Ok(images
+        .into_iter()
+        .map(|row| (row.id, row.image.0))
+        .collect())
 }

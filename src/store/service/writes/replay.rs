@@ -93,13 +93,17 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
         return Ok(());
     }
     let lock = statement(LOCK_STREAMS).bind(streams.to_vec());
-    tx.execute("wait for another replay into the stream", lock).await.map(drop)
+    tx.execute("wait for another replay into the stream", lock)
+        .await
+        .map(drop)
 }
 
 /// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters that other sessions
 /// hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let lock = statement(LOCK).bind(ids.to_vec()).bind(tx.capabilities().dead_letter_source_index());
+    let lock = statement(LOCK)
+        .bind(ids.to_vec())
+        .bind(tx.capabilities().dead_letter_source_index());
     let locked: Vec<Locked> = tx.rows("lock the dead letters", lock).await?;
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();
     lock_streams(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
@@ -114,12 +118,19 @@ pub async fn put_back(
     replays: &[Replayed],
     restore_priority: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let query = if rows::is_split(tx.capabilities(), table.wh_name()) { REQUEUED_SPLIT } else { REQUEUED };
+    let query = if rows::is_split(tx.capabilities(), table.wh_name()) {
+        REQUEUED_SPLIT
+    } else {
+        REQUEUED
+    };
     let inserted = about(statement(query), replays)
         .bind(restore_priority)
         .insert(tx, "requeue the messages", table.wh_name(), &Columns::Known)
         .await?;
-    let went_in: Vec<&Replayed> = replays.iter().filter(|one| inserted.contains(&one.message_id)).collect();
+    let went_in: Vec<&Replayed> = replays
+        .iter()
+        .filter(|one| inserted.contains(&one.message_id))
+        .collect();
     if went_in.len() != inserted.len() {
         return Err(Error::bug("an unexpected message was requeued"));
     }
@@ -128,7 +139,10 @@ pub async fn put_back(
 }
 
 /// Asks for the messages that are not in `table` as planned.
-pub(super) fn deviations<'r>(table: WorkTable, replays: impl IntoIterator<Item = &'r Replayed>) -> Statement {
+pub(super) fn deviations<'r>(
+    table: WorkTable,
+    replays: impl IntoIterator<Item = &'r Replayed>,
+) -> Statement {
     let sql = match table {
         WorkTable::Outbox => CAME_OUT_OUTBOX,
         WorkTable::Inbox => CAME_OUT_INBOX,
@@ -146,11 +160,31 @@ pub(super) fn deviations<'r>(table: WorkTable, replays: impl IntoIterator<Item =
 /// Binds all but the last parameter of `service/writes/replay/replayed.sql`.
 pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Statement {
     statement
-        .bind(replays.iter().map(|one| one.dead_letter_id).collect::<Vec<_>>())
+        .bind(
+            replays
+                .iter()
+                .map(|one| one.dead_letter_id)
+                .collect::<Vec<_>>(),
+        )
         .bind(replays.iter().map(|one| one.placed_at).collect::<Vec<_>>())
-        .bind(replays.iter().map(|one| one.image.map(|(operation, _)| operation)).collect::<Vec<_>>())
-        .bind(replays.iter().map(|one| one.image.map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
-        .bind(replays.iter().map(|one| Json(one.inferred.clone())).collect::<Vec<_>>())
+        .bind(
+            replays
+                .iter()
+                .map(|one| one.image.map(|(operation, _)| operation))
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            replays
+                .iter()
+                .map(|one| one.image.map(|(_, ordinal)| ordinal))
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            replays
+                .iter()
+                .map(|one| Json(one.inferred.clone()))
+                .collect::<Vec<_>>(),
+        )
 }
 
 /// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up recovered.
@@ -193,18 +227,27 @@ pub async fn supersede(
     let look = statement(SUPERSEDED).bind(given_up.to_vec());
     let images: Vec<Image> = tx.rows("read the older dead letters", look).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
-    tx.execute("give up the older dead letters", give_up).await?;
+    tx.execute("give up the older dead letters", give_up)
+        .await?;
     let operation = tx.operation_id();
     let noted = statement(NOTED_SUPERSEDED)
         .bind(given_up.to_vec())
         .bind(replayed.to_vec())
         .bind(operation)
-        .update(tx, "record why they were given up", "wh_dead_letters", &DECIDED)
+        .update(
+            tx,
+            "record why they were given up",
+            "wh_dead_letters",
+            &DECIDED,
+        )
         .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
     }
-    Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
+    Ok(images
+        .into_iter()
+        .map(|row| (row.id, row.image.0))
+        .collect())
 }
 
 /// A message's observation count before and after a replay.
@@ -238,19 +281,31 @@ pub async fn observe(
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("read the observation counts", observe).await?;
-    rows::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
-        .update(tx, "count the observation", "wh_message_deduplication", &["observation_count"])
-        .await?;
+    rows::named(
+        observed
+            .iter()
+            .map(|row| (row.id, json!({"observation_count": row.after}))),
+    )
+    .update(
+        tx,
+        "count the observation",
+        "wh_message_deduplication",
+        &["observation_count"],
+    )
+    .await?;
     Ok(observed.into_iter().map(|row| (row.id, row)).collect())
 }
 
 /// Keeps the service from counting these messages until this transaction ends.
 pub(super) async fn lock_observations(tx: &mut AuditedTx<'_>, messages: &[Uuid]) -> Result<()> {
     let doing = "lock the observation counts";
-    rows::lock(tx, doing, "wh_message_deduplication", messages, true).await.map(drop)
+    rows::lock(tx, doing, "wh_message_deduplication", messages, true)
+        .await
+        .map(drop)
 }
 
 /// Whether the service counts how often it sees a message.
 pub(super) fn counts_observations(tx: &ReadTx<'_>) -> bool {
-    tx.capabilities().column("wh_message_deduplication", "observation_count")
+    tx.capabilities()
+        .column("wh_message_deduplication", "observation_count")
 }

@@ -51,10 +51,16 @@ pub(in crate::store) async fn reserve(
     limit: i64,
     entry: Entry<'_>,
 ) -> Result<Portion> {
-    let next = statement(TO_RESERVE).bind(tx.operation_id()).bind(from).bind(limit);
+    let next = statement(TO_RESERVE)
+        .bind(tx.operation_id())
+        .bind(from)
+        .bind(limit);
     let next: Vec<Member> = tx.rows("claim the next dead letters", next).await?;
     let (Some(first), Some(last)) = (next.first(), next.last()) else {
-        return Ok(Portion { last: None, held: 0 });
+        return Ok(Portion {
+            last: None,
+            held: 0,
+        });
     };
     let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
     let locked = dead_letters::lock(tx, &ids, false).await?;
@@ -80,9 +86,14 @@ pub(in crate::store) async fn reserve(
         .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
         .await?;
     if held.len() != reserved.len() {
-        return Err(deviation("a dead letter could not be held for the operation"));
+        return Err(deviation(
+            "a dead letter could not be held for the operation",
+        ));
     }
-    Ok(Portion { last: Some(last.ordinal), held: held.len() })
+    Ok(Portion {
+        last: Some(last.ordinal),
+        held: held.len(),
+    })
 }
 
 #[derive(FromRow)]
@@ -98,13 +109,18 @@ pub(in crate::store) async fn give_back(
     ordinals: Option<&[i32]>,
     limit: i64,
 ) -> Result<(usize, usize)> {
-    let forget = statement(UNRESERVE).bind(tx.operation_id()).bind(ordinals.map(<[i32]>::to_vec)).bind(limit);
+    let forget = statement(UNRESERVE)
+        .bind(tx.operation_id())
+        .bind(ordinals.map(<[i32]>::to_vec))
+        .bind(limit);
     let kept: Vec<SavedState> = tx.rows("read the reservations", forget).await?;
     if kept.is_empty() {
         return Ok((0, 0));
     }
-    let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) =
-        kept.into_iter().map(|kept| (kept.id, kept.reserved)).unzip();
+    let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) = kept
+        .into_iter()
+        .map(|kept| (kept.id, kept.reserved))
+        .unzip();
     dead_letters::lock(tx, &ids, true).await?;
     let given_back = statement(GIVEN_BACK)
         .bind(ids.clone())

@@ -68,15 +68,26 @@ pub(super) fn recorded_insert(
     items: impl Iterator<Item = (i32, Value)>,
 ) -> Statement {
     from_record(
-        if is_split(schema, table) { INSERT_RECORDED_SPLIT } else { INSERT_RECORDED },
+        if is_split(schema, table) {
+            INSERT_RECORDED_SPLIT
+        } else {
+            INSERT_RECORDED
+        },
         operation,
         items,
     )
 }
 
-fn from_record(query: Query, operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Statement {
+fn from_record(
+    query: Query,
+    operation: Uuid,
+    items: impl Iterator<Item = (i32, Value)>,
+) -> Statement {
     let (ordinals, overrides): (Vec<i32>, Vec<Value>) = items.unzip();
-    statement(query).bind(operation).bind(ordinals).bind(overrides)
+    statement(query)
+        .bind(operation)
+        .bind(ordinals)
+        .bind(overrides)
 }
 
 /// Whether the table's rows keep their work state in `wh_inbox_state`.
@@ -94,7 +105,10 @@ impl Statement {
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
         debug_assert!(self.ends_in(UPDATE), "the query is not an update");
-        let present = tx.capabilities().columns(table).filter(|column| columns.contains(column));
+        let present = tx
+            .capabilities()
+            .columns(table)
+            .filter(|column| columns.contains(column));
         let update = self.on(table).columns("", present);
         tx.ids(doing, update).await
     }
@@ -108,8 +122,11 @@ impl Statement {
         table: WorkTable,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        let table =
-            if is_split(tx.capabilities(), table.wh_name()) { "wh_inbox_state" } else { table.wh_name() };
+        let table = if is_split(tx.capabilities(), table.wh_name()) {
+            "wh_inbox_state"
+        } else {
+            table.wh_name()
+        };
         self.update(tx, doing, table, columns).await
     }
 
@@ -123,8 +140,15 @@ impl Statement {
         writes: &Columns,
     ) -> Result<BTreeSet<Uuid>> {
         let schema = tx.capabilities();
-        let ending = if is_split(schema, table) { INSERT_SPLIT } else { INSERT };
-        debug_assert!(self.ends_in(ending), "the query is not an insert into {table}");
+        let ending = if is_split(schema, table) {
+            INSERT_SPLIT
+        } else {
+            INSERT
+        };
+        debug_assert!(
+            self.ends_in(ending),
+            "the query is not an insert into {table}"
+        );
         let insert = self
             .on(table)
             .columns("state_", writes.of(schema, "wh_inbox_state"))
@@ -142,11 +166,17 @@ pub(in crate::store) enum Columns {
 }
 
 impl Columns {
-    fn of<'c>(&'c self, capabilities: &'c Capabilities, table: &'c str) -> impl Iterator<Item = &'c str> {
-        capabilities.columns(table).filter(move |column| match self {
-            Self::Known => is_known(table, column),
-            Self::Recorded(columns) => columns.contains(*column),
-        })
+    fn of<'c>(
+        &'c self,
+        capabilities: &'c Capabilities,
+        table: &'c str,
+    ) -> impl Iterator<Item = &'c str> {
+        capabilities
+            .columns(table)
+            .filter(move |column| match self {
+                Self::Known => is_known(table, column),
+                Self::Recorded(columns) => columns.contains(*column),
+            })
     }
 }
 
@@ -162,9 +192,14 @@ pub(in crate::store) async fn lock(
     if keys.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let sql = if is_split(tx.capabilities(), table) { LOCK_INBOX } else { LOCK };
+    let sql = if is_split(tx.capabilities(), table) {
+        LOCK_INBOX
+    } else {
+        LOCK
+    };
     tx.forget_prefetched();
-    tx.ids(doing, statement(sql).on(table).held(wait).bind(keys)).await
+    tx.ids(doing, statement(sql).on(table).held(wait).bind(keys))
+        .await
 }
 
 /// Deletes rows and returns the keys that existed.

@@ -24,12 +24,19 @@ pub async fn reschedule(
     table: WorkTable,
     rows: impl Iterator<Item = (Uuid, Value)>,
 ) -> Result<BTreeSet<Uuid>> {
-    rows::named(rows).update_work(tx, "change the schedules", table, &SCHEDULE).await
+    rows::named(rows)
+        .update_work(tx, "change the schedules", table, &SCHEDULE)
+        .await
 }
 
 /// The schedule, lease and counter columns.
-pub(super) const SCHEDULE: [&str; 5] =
-    ["scheduled_for", "instance_id", "lease_expiry", "attempts", "failures"];
+pub(super) const SCHEDULE: [&str; 5] = [
+    "scheduled_for",
+    "instance_id",
+    "lease_expiry",
+    "attempts",
+    "failures",
+];
 
 /// Values that clear the lease and, if `attempts` is set, the attempt and failure counts.
 pub(super) fn reset(attempts: bool) -> Value {
@@ -42,7 +49,11 @@ pub(super) fn reset(attempts: bool) -> Value {
 }
 
 /// Clears leases and returns the changed ids.
-pub async fn release(tx: &mut AuditedTx<'_>, table: WorkTable, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+pub async fn release(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: &[Uuid],
+) -> Result<BTreeSet<Uuid>> {
     rows::named(ids.iter().map(|&id| (id, reset(false))))
         .update_work(tx, "clear the leases", table, &SCHEDULE)
         .await
@@ -50,7 +61,10 @@ pub async fn release(tx: &mut AuditedTx<'_>, table: WorkTable, ids: &[Uuid]) -> 
 
 /// Gives inbox rows a new received_at, from which the service counts the days until it deletes them (facts §6.11).
 pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -> Result<()> {
-    let given = rows::named(ids.iter().map(|&id| (id, json!({"received_at": received_at}))));
+    let given = rows::named(
+        ids.iter()
+            .map(|&id| (id, json!({"received_at": received_at}))),
+    );
     renew_from(tx, given).await
 }
 
@@ -58,7 +72,10 @@ pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
     for half in ["wh_inbox", "wh_inbox_state"] {
         if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            update.clone().update(tx, "renew received_at", half, &["received_at"]).await?;
+            update
+                .clone()
+                .update(tx, "renew received_at", half, &["received_at"])
+                .await?;
         }
     }
     Ok(())

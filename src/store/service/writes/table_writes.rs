@@ -49,8 +49,14 @@ impl TableWrites {
         let [rows] = tx.batch(doing, [statement(TABLE_WRITES)]).await?;
         let counts: Vec<Count> = read(doing, &rows)?;
         let counting = counts.iter().all(|count| count.counting);
-        let counts = counts.into_iter().filter_map(|count| count.name.zip(count.rows));
-        Ok(Self(counting.then(|| counts.filter(|(name, _)| !EXPECTED.contains(&name.as_str())).collect())))
+        let counts = counts
+            .into_iter()
+            .filter_map(|count| count.name.zip(count.rows));
+        Ok(Self(counting.then(|| {
+            counts
+                .filter(|(name, _)| !EXPECTED.contains(&name.as_str()))
+                .collect()
+        })))
     }
 
     /// The unexpected tables that were written since `earlier`, or `None` if that is unknown.

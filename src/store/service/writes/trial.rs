@@ -119,7 +119,9 @@ pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>>
     tx.control("set a savepoint", "SAVEPOINT trial").await?;
     let found = moved_and_recovered(tx).await;
     match found {
-        Err(error) if !matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => Err(error),
+        Err(error) if !matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => {
+            Err(error)
+        }
         found => {
             let back = "ROLLBACK TO SAVEPOINT trial; RELEASE SAVEPOINT trial";
             tx.control("roll back to the savepoint", back).await?;
@@ -148,21 +150,32 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let state = if follows { 1 } else { 3 };
     if recovered.recovery_status != state {
         let is = recovered.recovery_status;
-        return Ok(Some(format!("a recovered dead letter had state {is}, not {state}")));
+        return Ok(Some(format!(
+            "a recovered dead letter had state {is}, not {state}"
+        )));
     }
     if follows
-        && let Some(changed) =
-            PRESERVED_COLUMNS.into_iter().find(|&column| before.get(column) != after.get(column))
+        && let Some(changed) = PRESERVED_COLUMNS
+            .into_iter()
+            .find(|&column| before.get(column) != after.get(column))
     {
-        return Ok(Some(format!("a recovered message had a different {changed}")));
+        return Ok(Some(format!(
+            "a recovered message had a different {changed}"
+        )));
     }
     if !done(tx, to_dead_letters(second, message)).await? {
-        return Ok(Some("a recovered message was not dead-lettered again".to_owned()));
+        return Ok(Some(
+            "a recovered message was not dead-lettered again".to_owned(),
+        ));
     }
     let superseded = look(tx, first).await?;
     let (is, expected) = (
         (superseded.recovery_status, superseded.operator_disposition),
-        if follows { (2, 2) } else { (3, recovered.operator_disposition) },
+        if follows {
+            (2, 2)
+        } else {
+            (3, recovered.operator_disposition)
+        },
     );
     Ok((is != expected).then(|| {
         format!(
@@ -185,11 +198,19 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         "is_event": true,
         "scheduled_for": "infinity",
     });
-    let columns: Vec<&str> =
-        image.as_object().into_iter().flatten().map(|(column, _)| column.as_str()).collect();
-    let insert = statement(INSERT_NAMED).on("wh_outbox").columns("", columns.into_iter());
+    let columns: Vec<&str> = image
+        .as_object()
+        .into_iter()
+        .flatten()
+        .map(|(column, _)| column.as_str())
+        .collect();
+    let insert = statement(INSERT_NAMED)
+        .on("wh_outbox")
+        .columns("", columns.into_iter());
     let insert = insert.bind(vec![message]).bind(vec![image.clone()]);
-    tx.ids::<Vec<_>>("insert a trial row", insert).await.map(drop)
+    tx.ids::<Vec<_>>("insert a trial row", insert)
+        .await
+        .map(drop)
 }
 
 fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
@@ -197,7 +218,10 @@ fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
 }
 
 async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
-    Ok(tx.row::<CallResult>("test the service's functions", change).await?.done)
+    Ok(tx
+        .row::<CallResult>("test the service's functions", change)
+        .await?
+        .done)
 }
 
 async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {

@@ -72,13 +72,24 @@ struct TouchedRows {
     progress: Option<Json<Vec<Value>>>,
 }
 
-async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<TouchedRows>> {
-    tx.rows("read the operation's changes", about(TOUCHED, operation, ordinals)).await
+async fn touched(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    ordinals: &[i32],
+) -> Result<Vec<TouchedRows>> {
+    tx.rows(
+        "read the operation's changes",
+        about(TOUCHED, operation, ordinals),
+    )
+    .await
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
 fn ordinals_of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
-    let of = |item: &&TouchedRows| item.dead_letter_id.is_some_and(|letter| letters.contains(&letter));
+    let of = |item: &&TouchedRows| {
+        item.dead_letter_id
+            .is_some_and(|letter| letters.contains(&letter))
+    };
     items.iter().filter(of).map(|item| item.ordinal).collect()
 }
 
@@ -95,16 +106,32 @@ pub async fn restore_rows(
 ) -> Result<BTreeSet<Uuid>> {
     let doing = "restore the rows";
     let ordinals: Vec<i32> = items.iter().map(|(ordinal, _)| *ordinal).collect();
-    let inbox = if table == WorkTable::Inbox { touched(tx, operation, &ordinals).await? } else { Vec::new() };
-    let stateless: BTreeMap<i32, Uuid> =
-        inbox.iter().filter(|item| item.stateless).map(|item| (item.ordinal, item.message_id)).collect();
-    let columns = if reset_attempts { json!({"attempts": 0, "failures": 0}) } else { json!({}) };
+    let inbox = if table == WorkTable::Inbox {
+        touched(tx, operation, &ordinals).await?
+    } else {
+        Vec::new()
+    };
+    let stateless: BTreeMap<i32, Uuid> = inbox
+        .iter()
+        .filter(|item| item.stateless)
+        .map(|item| (item.ordinal, item.message_id))
+        .collect();
+    let columns = if reset_attempts {
+        json!({"attempts": 0, "failures": 0})
+    } else {
+        json!({})
+    };
     let restore = async |tx: &mut AuditedTx<'_>| {
-        let renewed = inbox.iter().filter(|item| item.renewed).map(|item| (item.ordinal, json!({})));
+        let renewed = inbox
+            .iter()
+            .filter(|item| item.renewed)
+            .map(|item| (item.ordinal, json!({})));
         if renewed.clone().next().is_some() {
             schedules::renew_from(tx, rows::recorded(operation, renewed)).await?;
         }
-        let whole = ordinals.iter().filter(|ordinal| !stateless.contains_key(ordinal));
+        let whole = ordinals
+            .iter()
+            .filter(|ordinal| !stateless.contains_key(ordinal));
         let before = rows::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
         before.update_work(tx, doing, table, &SCHEDULE).await
     };
@@ -154,7 +181,11 @@ pub async fn put_back(
     ])
     .await;
     let columns = Columns::Recorded(columns::of_images(tx, operation, &of_items).await?);
-    let time = if table == WorkTable::Inbox { "received_at" } else { "created_at" };
+    let time = if table == WorkTable::Inbox {
+        "received_at"
+    } else {
+        "created_at"
+    };
     // Rows return without a lease, at the position that the plan chose.
     let given = |at: Instant| {
         let mut given = reset(reset_attempts);
@@ -173,20 +204,32 @@ pub async fn put_back(
     letters.retain(|item| inserted.contains(&item.message_id));
     let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
     if removed.len() != inserted.len() {
-        return Err(Error::bug("a message was requeued, but its dead letter could not be removed"));
+        return Err(Error::bug(
+            "a message was requeued, but its dead letter could not be removed",
+        ));
     }
-    let others: Vec<LinkedImage> =
-        tx.rows("find the dead letters that the change settled", others(&inserted)).await?;
+    let others: Vec<LinkedImage> = tx
+        .rows(
+            "find the dead letters that the change settled",
+            others(&inserted),
+        )
+        .await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
-    let items = items.iter().filter(|(_, message, _)| inserted.contains(message));
-    let items =
-        items.map(|&(ordinal, message_id, at)| AssignedValues { ordinal, message_id, columns: given(at) });
+    let items = items
+        .iter()
+        .filter(|(_, message, _)| inserted.contains(message));
+    let items = items.map(|&(ordinal, message_id, at)| AssignedValues {
+        ordinal,
+        message_id,
+        columns: given(at),
+    });
     compared::check_rows(tx, table, operation, items.collect()).await?;
     if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
         let flag = statement(FLAG_REWINDS)
             .bind(inserted.iter().copied().collect::<Vec<_>>())
             .bind(tx.capabilities().orders_by_version());
-        tx.enqueue("flag the projections that have to rewind", flag).await?;
+        tx.enqueue("flag the projections that have to rewind", flag)
+            .await?;
     }
     Ok(inserted)
 }
@@ -197,7 +240,10 @@ async fn remove_letters(
     items: &[TouchedRows],
     may_be_collective: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let letters: Vec<Uuid> = items.iter().filter_map(|item| item.dead_letter_id).collect();
+    let letters: Vec<Uuid> = items
+        .iter()
+        .filter_map(|item| item.dead_letter_id)
+        .collect();
     let mut progress = Progress::default();
     if may_be_collective {
         let events = progress::events_of_letters(tx, letters.clone()).await?;
@@ -229,7 +275,9 @@ pub async fn take_out(
     let touched = touched(tx, operation, items).await?;
     let mut recreated = BTreeSet::new();
     if !recreate.is_empty() {
-        let gone = touched.iter().filter(|item| recreate.contains(&item.ordinal));
+        let gone = touched
+            .iter()
+            .filter(|item| recreate.contains(&item.ordinal));
         let messages: Vec<Uuid> = gone.map(|item| item.message_id).collect();
         let others = linked::look(tx, &messages).await?;
         let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
@@ -245,41 +293,65 @@ pub async fn take_out(
         linked::restore(tx, others).await?;
     }
     // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
-    let kept = |item: &&TouchedRows| !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal);
-    let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) =
-        touched.iter().filter(kept).partition(|item| item.handed_over);
+    let kept = |item: &&TouchedRows| {
+        !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal)
+    };
+    let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) = touched
+        .iter()
+        .filter(kept)
+        .partition(|item| item.handed_over);
     let keys = put_in.iter().map(|item| item.row_id).collect();
     let taken = rows::remove(tx, "remove the requeued rows", table.wh_name(), keys).await?;
     let taken = put_in.iter().filter(|item| taken.contains(&item.row_id));
     let taken: BTreeSet<i32> = taken.map(|item| item.ordinal).collect();
     if !recreated.is_subset(&taken) {
-        return Err(Error::bug("a dead letter was recreated, but its row could not be removed"));
+        return Err(Error::bug(
+            "a dead letter was recreated, but its row could not be removed",
+        ));
     }
     let items: Vec<i32> = taken.iter().copied().collect();
     let columns: &[&str] = if edited { &DECIDED } else { &REPLAYED };
     if restore_letters(tx, operation, &items, columns).await? != taken {
-        return Err(Error::bug("a row was removed, but its dead letter could not be restored"));
+        return Err(Error::bug(
+            "a row was removed, but its dead letter could not be restored",
+        ));
     }
     let withdrawn: Vec<i32> = withdrawn.iter().map(|item| item.ordinal).collect();
     let withdrawn = restore_letters(tx, operation, &withdrawn, &handed_over_columns()).await?;
     let taken: BTreeSet<i32> = taken.union(&withdrawn).copied().collect();
     let items: Vec<i32> = taken.iter().copied().collect();
     let of_taken = || touched.iter().filter(|item| taken.contains(&item.ordinal));
-    let superseded: Vec<Uuid> = of_taken().flat_map(|item| item.superseded.iter().copied()).collect();
+    let superseded: Vec<Uuid> = of_taken()
+        .flat_map(|item| item.superseded.iter().copied())
+        .collect();
     if !superseded.is_empty() {
         dead_letters::lock(tx, &superseded, true).await?;
         statement(NO_LONGER_SUPERSEDED)
             .bind(operation)
             .bind(items.clone())
-            .update(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
+            .update(
+                tx,
+                "restore the older dead letters",
+                "wh_dead_letters",
+                &DECIDED,
+            )
             .await?;
     }
     if table == WorkTable::Inbox && replay::counts_observations(tx) {
-        replay::lock_observations(tx, &of_taken().map(|item| item.message_id).collect::<Vec<_>>()).await?;
+        replay::lock_observations(
+            tx,
+            &of_taken().map(|item| item.message_id).collect::<Vec<_>>(),
+        )
+        .await?;
         statement(UNOBSERVED)
             .bind(operation)
             .bind(items.clone())
-            .update(tx, "undo the observations", "wh_message_deduplication", &["observation_count"])
+            .update(
+                tx,
+                "undo the observations",
+                "wh_message_deduplication",
+                &["observation_count"],
+            )
             .await?;
     }
     Ok(taken)
@@ -337,7 +409,10 @@ async fn restore_letters(
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
     let restored = ordinals_of_letters(&touched(tx, operation, items).await?, &letters);
-    let as_before = restored.iter().map(|&ordinal| (ordinal, json!({}))).collect();
+    let as_before = restored
+        .iter()
+        .map(|&ordinal| (ordinal, json!({})))
+        .collect();
     compared::check_dead_letters(tx, operation, as_before).await?;
     Ok(restored)
 }

@@ -122,8 +122,13 @@ pub async fn definitions(
     timeout: Option<Duration>,
 ) -> Result<Result<Found>> {
     with_tables(tx, timeout, async |tx, tables| {
-        tables.unreadable.iter().for_each(|table| tx.denied.insert(table.clone()));
-        let names: Vec<(String,)> = tx.rows("list the library's sagas", tables.statement(tx, NAMES)).await?;
+        tables
+            .unreadable
+            .iter()
+            .for_each(|table| tx.denied.insert(table.clone()));
+        let names: Vec<(String,)> = tx
+            .rows("list the library's sagas", tables.statement(tx, NAMES))
+            .await?;
         let names = names
             .into_iter()
             .map(|(name,)| name)
@@ -133,7 +138,10 @@ pub async fn definitions(
             timeout,
             ..Definition::of_library(name)
         });
-        Ok(Found { definitions: definitions.collect(), unreadable: tables.unreadable })
+        Ok(Found {
+            definitions: definitions.collect(),
+            unreadable: tables.unreadable,
+        })
     })
     .await
 }
@@ -143,21 +151,32 @@ impl Tables {
     pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
         let models = read_models(tx).await?;
         match Self::among(tx, models).await? {
-            Self { sagas, unreadable, .. } if sagas.is_empty() && !unreadable.is_empty() => Err(Error::new(
+            Self {
+                sagas, unreadable, ..
+            } if sagas.is_empty() && !unreadable.is_empty() => Err(Error::new(
                 ExitStatus::Forbidden,
-                format!("this role can't read {}, which may hold the sagas", unreadable[0]),
+                format!(
+                    "this role can't read {}, which may hold the sagas",
+                    unreadable[0]
+                ),
             )
-            .hint(format!("request the privileges listed by {}", command!("migrate grants --role NAME")))),
+            .hint(format!(
+                "request the privileges listed by {}",
+                command!("migrate grants --role NAME")
+            ))),
             tables => Ok(tables),
         }
     }
 
     async fn among(tx: &mut ReadTx<'_>, models: Vec<ReadModel>) -> Result<Self> {
         let partial_view = tx.capabilities().partial_view;
-        let (readable, unreadable): (Vec<_>, Vec<_>) =
-            models.into_iter().partition(|model| model.granted && (partial_view || !model.filtered));
-        let mut tables =
-            Self { unreadable: unreadable.into_iter().map(|model| model.name).collect(), ..Self::default() };
+        let (readable, unreadable): (Vec<_>, Vec<_>) = models
+            .into_iter()
+            .partition(|model| model.granted && (partial_view || !model.filtered));
+        let mut tables = Self {
+            unreadable: unreadable.into_iter().map(|model| model.name).collect(),
+            ..Self::default()
+        };
         if readable.is_empty() {
             return Ok(tables);
         }
@@ -167,12 +186,19 @@ impl Tables {
                 .replace("'table'", &literal(&model.name))
                 .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
         };
-        let samples =
-            Statement::configured(readable.iter().map(sample).collect::<Vec<_>>().join(" UNION ALL "));
+        let samples = Statement::configured(
+            readable
+                .iter()
+                .map(sample)
+                .collect::<Vec<_>>()
+                .join(" UNION ALL "),
+        );
         let found: Vec<(String, Option<bool>, Option<bool>)> =
             tx.rows("look for the library's sagas", samples).await?;
         for (name, sagas, items) in found {
-            tables.sagas.extend((sagas == Some(true)).then(|| name.clone()));
+            tables
+                .sagas
+                .extend((sagas == Some(true)).then(|| name.clone()));
             tables.items.extend((items == Some(true)).then_some(name));
         }
         // Without the claims, an abandoned saga would seem to run. Without the items, a busy one would seem stuck.
@@ -181,7 +207,9 @@ impl Tables {
             && (lacks_claims || tables.items.is_empty() && !tables.unreadable.is_empty())
         {
             tables.sagas.clear();
-            tables.unreadable.extend(lacks_claims.then(|| CLAIMS.to_owned()));
+            tables
+                .unreadable
+                .extend(lacks_claims.then(|| CLAIMS.to_owned()));
         }
         Ok(tables)
     }
@@ -193,11 +221,15 @@ impl Tables {
 
     fn sql(&self, tx: &ReadTx<'_>, query: Query) -> String {
         let mut sql = query.sql_for(tx.capabilities(), None);
-        for (empty, tables) in
-            [("'saga tables' IS NULL", &self.sagas), ("'item tables' IS NULL", &self.items)]
-        {
+        for (empty, tables) in [
+            ("'saga tables' IS NULL", &self.sagas),
+            ("'item tables' IS NULL", &self.items),
+        ] {
             let selects = tables.iter().map(|table| {
-                format!(" UNION ALL SELECT id, data, created_at, updated_at FROM {}", quoted(table))
+                format!(
+                    " UNION ALL SELECT id, data, created_at, updated_at FROM {}",
+                    quoted(table)
+                )
             });
             sql = sql.replacen(empty, &format!("false{}", selects.collect::<String>()), 1);
         }
@@ -210,7 +242,13 @@ impl Tables {
 
     /// Up to `limit` items in each state.
     pub async fn items(&self, tx: &mut ReadTx<'_>, saga_id: &str, limit: i64) -> Result<Vec<Item>> {
-        tx.rows("read the saga's items", self.statement(tx, ITEMS).bind(saga_id.to_owned()).bind(limit)).await
+        tx.rows(
+            "read the saga's items",
+            self.statement(tx, ITEMS)
+                .bind(saga_id.to_owned())
+                .bind(limit),
+        )
+        .await
     }
 
     /// The streams of a saga's items that still have messages, or only those whose messages are in trouble.
@@ -221,12 +259,20 @@ impl Tables {
         limit: i64,
         in_trouble: bool,
     ) -> Result<Vec<Uuid>> {
-        let find = self.statement(tx, STREAMS).bind(saga_id.to_owned()).bind(limit).bind(in_trouble);
+        let find = self
+            .statement(tx, STREAMS)
+            .bind(saga_id.to_owned())
+            .bind(limit)
+            .bind(in_trouble);
         tx.ids("find messages for the saga's items", find).await
     }
 
     pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<Owner>> {
-        tx.rows("find the messages' sagas", self.statement(tx, OWNERS).bind(streams)).await
+        tx.rows(
+            "find the messages' sagas",
+            self.statement(tx, OWNERS).bind(streams),
+        )
+        .await
     }
 }
 
