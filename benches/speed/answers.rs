@@ -93,7 +93,8 @@ pub const MESSAGE: Answer = Answer {
     psql: |rows| vec![format!("{} {} {}", &rows[0][0], &rows[0][2], &rows[0][5])],
     program: |report| {
         let message = &report["data"][0];
-        let (id, stream) = (text(&message["message_id"]), text(&message["stream_id"]));
+        let id = text(&message["message_id"]);
+        let stream = text(&message["stream_id"]);
         vec![format!(
             "{id} {stream} {}",
             text(&message["work_rows"][0]["attempts"])
@@ -105,7 +106,9 @@ pub const MESSAGE: Answer = Answer {
 pub const HEAD: Answer = Answer {
     psql: |rows| {
         let of = |columns: usize| rows.iter().find(|row| row.len() == columns).unwrap();
-        let (counts, head, dead) = (of(5), of(14), of(1));
+        let counts = of(5);
+        let head = of(14);
+        let dead = of(1);
         vec![format!(
             "{} {} {} {} {} {}",
             &head[0], &counts[0], &counts[1], &counts[2], &counts[3], &dead[0]

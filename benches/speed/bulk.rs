@@ -174,7 +174,8 @@ impl Era<'_> {
     }
 
     fn line(&self, against: &str, program: Duration, other: Duration, target: f64, at_least: bool) {
-        let (program, other) = (program.as_secs_f64(), other.as_secs_f64());
+        let program = program.as_secs_f64();
+        let other = other.as_secs_f64();
         let ratio = if at_least {
             other / program
         } else {
@@ -193,7 +194,9 @@ impl Era<'_> {
     }
 
     fn replay(&self) {
-        let (mut programs, mut undos, mut statements) = (Vec::new(), Vec::new(), Vec::new());
+        let mut programs = Vec::new();
+        let mut undos = Vec::new();
+        let mut statements = Vec::new();
         let count = self.count();
         let statement = if self.era == "e" {
             STATEMENT_OF_E
@@ -303,7 +306,8 @@ impl Era<'_> {
     }
 
     fn plan(&self) {
-        let (mut programs, mut inserts) = (Vec::new(), Vec::new());
+        let mut programs = Vec::new();
+        let mut inserts = Vec::new();
         for _ in 0..runs(RUNS) {
             let database = self.fresh();
             let whole = time(&mut self.whizbang(&database, &["--plan-only"])).unwrap();
@@ -322,7 +326,8 @@ impl Era<'_> {
     /// A worker claims alone, then while messages are replayed, and then alone again.
     fn worker(&self) {
         let database = self.fresh();
-        let (seconds, letters) = (FOR_WORKER + self.letters / SLOWEST, self.letters);
+        let seconds = FOR_WORKER + self.letters / SLOWEST;
+        let letters = self.letters;
         let copies = seconds * CLAIMED / letters;
         self.bench.query(
             &database,

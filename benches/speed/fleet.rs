@@ -62,7 +62,8 @@ pub fn run() {
             )
             .unwrap();
             let ratio = all.div_duration_f64(one);
-            let (all, one) = (all.as_millis(), one.as_millis());
+            let all = all.as_millis();
+            let one = one.as_millis();
             println!(
                 "{delay:<10?} {line:<16} {all:>9} {one:>9} {ratio:>7.2} {}",
                 verdict(ratio <= TARGET)
@@ -78,8 +79,8 @@ fn relay(server: u16, delay: Duration) -> u16 {
     thread::spawn(move || {
         for client in listener.incoming().flatten() {
             let server = TcpStream::connect(("127.0.0.1", server)).unwrap();
-            let (from_client, to_server) =
-                (client.try_clone().unwrap(), server.try_clone().unwrap());
+            let from_client = client.try_clone().unwrap();
+            let to_server = server.try_clone().unwrap();
             thread::spawn(move || pass_on(from_client, to_server, delay));
             thread::spawn(move || pass_on(server, client, Duration::ZERO));
         }

@@ -89,16 +89,15 @@ fn reads(words: &[String]) {
         Transport::Socket,
         words,
     );
-    match bench.tls() {
-        true => tables::against_psql(
+    if bench.tls() {
+        tables::against_psql(
             &bench,
             databases.iter().map(|(_, large)| large),
             Transport::Tls,
             words,
-        ),
-        false => {
-            println!("\nover TLS: left out, because there is no openssl to make a certificate with")
-        }
+        )
+    } else {
+        println!("\nover TLS: left out, because there is no openssl to make a certificate with")
     }
     tables::scaling(&bench, &databases, words);
     tables::usage(&bench, databases.iter().map(|(_, large)| large), words);

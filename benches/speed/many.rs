@@ -84,12 +84,14 @@ impl Case {
         program.args(self.arguments);
         let mut psql: Command = bench.psql(&url);
         psql.args(["-c", self.sql]);
-        let (mut programs, mut others) = (Vec::new(), Vec::new());
+        let mut programs = Vec::new();
+        let mut others = Vec::new();
         for _ in 0..RUNS {
             programs.push(time(&mut program).unwrap());
             others.push(time(&mut psql).unwrap());
         }
-        let (ours, theirs) = (median(programs).as_secs_f64(), median(others).as_secs_f64());
+        let ours = median(programs).as_secs_f64();
+        let theirs = median(others).as_secs_f64();
         let ratio = ours / theirs;
         println!(
             "{:<4} {:<12} {letters:>9} {ours:>9.2} {theirs:>9.2} {ratio:>7.2} {:>7.1} {}",

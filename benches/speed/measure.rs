@@ -240,7 +240,8 @@ pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Dur
         warm = time(&mut first)?.max(time(&mut second)?);
     }
     let runs = runs(if warm > SLOW { FEW_RUNS } else { RUNS });
-    let (mut firsts, mut seconds) = (Vec::new(), Vec::new());
+    let mut firsts = Vec::new();
+    let mut seconds = Vec::new();
     for _ in 0..runs {
         firsts.push(time(&mut first)?);
         seconds.push(time(&mut second)?);

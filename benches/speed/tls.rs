@@ -9,7 +9,8 @@ use whizbang::testing::server::Account;
 
 /// Creates a certificate and key owned by the server's user. Returns `None` without `openssl`.
 pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
-    let (certificate, key) = (folder.join("server.crt"), folder.join("server.key"));
+    let certificate = folder.join("server.crt");
+    let key = folder.join("server.key");
     let made = Command::new("openssl")
         .args([
             "req",

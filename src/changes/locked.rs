@@ -54,7 +54,8 @@ pub(super) fn objection(why: &str) -> Objection {
 
 /// Objects to the followers of locked items, which would overtake them. Returns the indexes of both.
 pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
-    let (mut held_back, mut streams) = (BTreeSet::new(), BTreeSet::new());
+    let mut held_back = BTreeSet::new();
+    let mut streams = BTreeSet::new();
     for (place, item) in planned.iter_mut().enumerate() {
         let stream = item.target.as_ref().and_then(|target| target.stream_id);
         let held = item

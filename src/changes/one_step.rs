@@ -318,11 +318,9 @@ impl OneStep {
 
     async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let (id, action, ready) = (
-            self.request.operation_id,
-            self.action(),
-            self.tally().pending,
-        );
+        let id = self.request.operation_id;
+        let action = self.action();
+        let ready = self.tally().pending;
         let conclusion = match &self.items {
             Items::Listed(items) => {
                 let settled = Settled {
@@ -373,7 +371,8 @@ impl OneStep {
             ));
         }
         if self.prompt != Prompt::Never {
-            let (action, tally) = (self.action(), self.tally());
+            let action = self.action();
+            let tally = self.tally();
             let question = Question {
                 action,
                 service: &self.service,

@@ -178,7 +178,9 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
         "check on it with {}",
         command!("operation show {operation}")
     );
-    let (mut runner_seen, mut submitted, mut total) = (Instant::now(), Some(Instant::now()), None);
+    let mut runner_seen = Instant::now();
+    let mut submitted = Some(Instant::now());
+    let mut total = None;
     loop {
         tokio::time::sleep(POLL).await;
         let read = async |tx: &mut ReadTx<'_>| {

@@ -81,7 +81,9 @@ pub struct ServiceCache {
 
 impl ServiceCache {
     pub fn new(options: CheckOptions) -> Self {
-        let (sagas, states, circumstances) = (Cached::Empty, Cached::Empty, Cached::Empty);
+        let sagas = Cached::Empty;
+        let states = Cached::Empty;
+        let circumstances = Cached::Empty;
         Self {
             options,
             parts: Vec::new(),
@@ -137,7 +139,8 @@ impl ServiceCache {
             .iter()
             .filter(|(_, counts)| counts.hidden > 0);
         let hidden_in = whole.then(|| hidden.map(|(table, _)| *table).collect());
-        let (limit, count_followers) = (self.options.streams, self.options.followers && whole);
+        let limit = self.options.streams;
+        let count_followers = self.options.followers && whole;
         let filter = BlockedFilter {
             hidden_in,
             count_followers,
@@ -185,8 +188,9 @@ impl SagaCounts {
         let now = tx.now();
         for definition in definitions {
             let name = &definition.name;
-            let (failed, listed, stuck) =
-                (&mut counts.failed, &mut counts.listed, &mut counts.stuck);
+            let failed = &mut counts.failed;
+            let listed = &mut counts.listed;
+            let stuck = &mut counts.stuck;
             let read = sagas::each_in_savepoint(tx, definition, |saga| {
                 if definition.standing(&saga) == Standing::CompensationFailed {
                     *listed += usize::from(failed.insert((name.clone(), saga.saga_id.clone())));

@@ -135,7 +135,8 @@ impl Finding {
         } else {
             state
         };
-        let (service, name) = (service.to_owned(), probe.name);
+        let service = service.to_owned();
+        let name = probe.name;
         Self {
             profile: None,
             service,
@@ -203,7 +204,9 @@ impl Finding {
 
     /// Makes the result UNKNOWN. The numbers stay, because they describe what is visible.
     pub fn withdraw(&mut self, why: &str) {
-        (self.state, self.need, self.acknowledged) = (State::Unknown, None, None);
+        self.state = State::Unknown;
+        self.need = None;
+        self.acknowledged = None;
         (self.message, self.command) = (why.to_owned(), "doctor".to_owned());
     }
 

@@ -211,7 +211,9 @@ impl Classify {
             .iter()
             .map(|word| format!("'{word}' is not a valid ID"))
             .collect();
-        let (mut rows, mut seen, mut any_known) = (Vec::new(), BTreeSet::new(), false);
+        let mut rows = Vec::new();
+        let mut seen = BTreeSet::new();
+        let mut any_known = false;
         let mut steps: Vec<Step> = Vec::new();
         for id in named.ids {
             let mut found = self.explain(context, id).await?;
@@ -295,10 +297,8 @@ impl Classify {
         arrivals: Option<i32>,
     ) -> Result<Vec<Explained>> {
         let (deadline, breaker) = self.times(tx.now())?;
-        let (service, home) = (
-            tx.capabilities().service.clone(),
-            tx.capabilities().dead_letter_home().to_owned(),
-        );
+        let service = tx.capabilities().service.clone();
+        let home = tx.capabilities().dead_letter_home().to_owned();
         let rows = work.iter().map(|row| {
             (
                 Place::Row(service.clone(), row.table.name(), row.message_id),

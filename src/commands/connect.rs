@@ -214,16 +214,15 @@ fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<V
         let found = store
             .read_bare(async |tx| Ok(tx.capabilities().clone()))
             .await?;
-        let services = match found.service.is_empty()
+        let services = if found.service.is_empty()
             && found.services.len() > 1
             && *store.scope() == Scope::Only
         {
-            true => Ok(found.services),
-            false => {
-                store
-                    .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))
-                    .await
-            }
+            Ok(found.services)
+        } else {
+            store
+                .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))
+                .await
         };
         store.close().await;
         services

@@ -174,7 +174,9 @@ pub async fn run<L: List>(
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
-    let (mut next, mut odd_rows, mut steps) = (None, Vec::new(), Vec::new());
+    let mut next = None;
+    let mut odd_rows = Vec::new();
+    let mut steps = Vec::new();
     'pages: loop {
         let last_page = (rows.len() as u64) <= portion;
         // When most rows are dropped, fetch larger portions: the server may have to scan all rows for each one.

@@ -86,7 +86,8 @@ impl Metrics {
             depth::warn(context);
             collected
         });
-        let (mut all, mut status) = (Exposition::of(FAMILIES), ExitStatus::Ok);
+        let mut all = Exposition::of(FAMILIES);
+        let mut status = ExitStatus::Ok;
         for Answer {
             profile,
             value: (exposition, own),
@@ -182,7 +183,8 @@ impl Metrics {
     }
 
     async fn types(&self, tx: &mut ReadTx<'_>) -> Result<(Vec<(String, i64)>, i64)> {
-        let (mut named, mut total) = (Vec::new(), 0);
+        let mut named = Vec::new();
+        let mut total = 0;
         let statuses = unrecovered(tx.capabilities().recovery());
         let filter = DeadLetterFilter {
             statuses,

@@ -79,7 +79,8 @@ impl Promote {
             );
         }
         let author = Author::of(context, Action::Promote, &self.change)?;
-        let (failure_reason, max_attempts) = (self.failure_reason, self.max_attempts);
+        let failure_reason = self.failure_reason;
+        let max_attempts = self.max_attempts;
         let options = PromoteOptions {
             failure_reason,
             generation: generation.map(str::to_owned),
@@ -96,13 +97,12 @@ impl Promote {
                 )),
             );
         }
-        let conclusion = match self.with_followers {
-            true => {
-                self.selection
-                    .run_with_followers(context, &verb, &self.change)
-                    .await?
-            }
-            false => self.selection.run(context, &verb, &self.change).await?,
+        let conclusion = if self.with_followers {
+            self.selection
+                .run_with_followers(context, &verb, &self.change)
+                .await?
+        } else {
+            self.selection.run(context, &verb, &self.change).await?
         };
         if let Some(operation) = conclusion.made.filter(|_| self.report) {
             let report = Report::of(operation, &self.change).run(context).await;

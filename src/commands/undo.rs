@@ -93,14 +93,16 @@ impl Undo {
                 command!("undo {id}")
             )));
         }
-        match is_older {
-            true => context.console.warn(&format!(
+        if is_older {
+            context.console.warn(&format!(
                 "your last change was already undone, so this undoes an older one: {what}"
-            )),
-            false => context.console.note(&format!("undoing: {what}")),
+            ))
+        } else {
+            context.console.note(&format!("undoing: {what}"))
         }
         context.store.aim_at(&found.service)?;
-        let (reset_attempts, max_attempts) = (self.reset_attempts, self.max_attempts);
+        let reset_attempts = self.reset_attempts;
+        let max_attempts = self.max_attempts;
         let verb = Undoing::new(Options {
             operation: id,
             action,

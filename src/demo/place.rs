@@ -46,7 +46,8 @@ impl DemoPaths {
     /// Writes the configuration atomically, readable only by its owner.
     pub fn write_config(&self, server: &Server) -> Result<()> {
         let partial = self.config.with_extension("partial");
-        let (url, approver) = (server.url(DATABASE), server.url_as(APPROVER, DATABASE));
+        let url = server.url(DATABASE);
+        let approver = server.url_as(APPROVER, DATABASE);
         let text = format!(
             "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n[profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n# The approver, who logs in with a different database role.\n[profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n{SAGAS}"
         );

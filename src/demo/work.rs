@@ -93,7 +93,8 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
     let working = async {
         let mut workers = instances(server).await?;
         while !ended() {
-            let (before, mut hindered) = (tally, false);
+            let before = tally;
+            let mut hindered = false;
             for worker in &mut workers {
                 match round(worker, &ended, &mut tally).await {
                     Ok(()) => {}
@@ -134,7 +135,9 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
             Shape::NEWEST,
             "orders-1.42.0+8c1f2e7",
         );
-        (worker.lease, worker.most, worker.run_length) = (LEASE, BATCH_SIZE, BATCH_SIZE);
+        worker.lease = LEASE;
+        worker.most = BATCH_SIZE;
+        worker.run_length = BATCH_SIZE;
         workers.push(worker);
     }
     Ok(workers)

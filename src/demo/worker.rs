@@ -58,7 +58,8 @@ pub struct Worker {
 impl Worker {
     /// `instance` must already be registered.
     pub fn new(connection: PgConnection, instance: Uuid, shape: Shape, generation: &str) -> Self {
-        let (lease, generation) = (Duration::from_secs(300), generation.to_owned());
+        let lease = Duration::from_secs(300);
+        let generation = generation.to_owned();
         Self {
             connection,
             instance,

@@ -110,7 +110,8 @@ pub fn dies_in(
         Some(time) => time.since(now).unwrap_or_default(),
         None => Duration::ZERO,
     };
-    let (next, last) = (i64::from(count.max(0)) + 1, last_try(table, counter, cap));
+    let next = i64::from(count.max(0)) + 1;
+    let last = last_try(table, counter, cap);
     let growing: u64 = (next..=last.min(SETTLED_AT - 1))
         .filter_map(|count| i32::try_from(count).ok())
         .map(|count| delay(count).as_secs())

@@ -373,7 +373,8 @@ pub struct Outcome {
 impl Outcome {
     /// The outcome of an item that is not a row.
     pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
-        let (named, message) = (named.into(), message.into());
+        let named = named.into();
+        let message = message.into();
         Self {
             named,
             target: None,

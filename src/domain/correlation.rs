@@ -17,9 +17,12 @@ impl Correlation {
 
     /// Fills in a template. Returns `None` if it needs an id that the message doesn't have.
     pub fn link(template: &str, found: &[Self]) -> Option<String> {
-        let encoded = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
-            true => char::from(byte).to_string(),
-            false => format!("%{byte:02X}"),
+        let encoded = |byte: u8| {
+            if byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+                char::from(byte).to_string()
+            } else {
+                format!("%{byte:02X}")
+            }
         };
         let mut url = template.to_owned();
         for (placeholder, is_trace) in Self::PLACEHOLDERS.into_iter().zip([true, false]) {

@@ -89,19 +89,20 @@ impl DeadLetter {
 pub fn scan_note(rules: RecoveryRules) -> String {
     let every = super::tools::duration::exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
-    let most = match rules.sweep_keeps_held {
-        true => {
-            "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
-        }
-        false => "up to 200",
+    let most = if rules.sweep_keeps_held {
+        "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"
+    } else {
+        "up to 200"
     };
-    let rests = match rules.sweep_keeps_held {
-        true => ". It pauses for 1h if most messages fail in three consecutive batches",
-        false => "",
+    let rests = if rules.sweep_keeps_held {
+        ". It pauses for 1h if most messages fail in three consecutive batches"
+    } else {
+        ""
     };
-    let (loses, except) = match rules.follows_message {
-        true => ("its position in the stream", " except in the inbox"),
-        false => ("its scope, priority and position in the stream", ""),
+    let (loses, except) = if rules.follows_message {
+        ("its position in the stream", " except in the inbox")
+    } else {
+        ("its scope, priority and position in the stream", "")
     };
     format!(
         "the service requeues due dead letters every {every} ({most}){rests}. A message requeued this way loses {loses}, which `replay` preserves{except}"

@@ -153,7 +153,8 @@ mod tests {
 
     #[test]
     fn the_newest_or_the_oldest_is_the_smallest_place() {
-        let (early, late) = (Uuid::from_u128(1), Uuid::from_u128(2));
+        let early = Uuid::from_u128(1);
+        let late = Uuid::from_u128(2);
         assert!(TimePlace::of(TimeOrder::Newest, late) < TimePlace::of(TimeOrder::Newest, early));
         assert!(TimePlace::of(TimeOrder::Oldest, early) < TimePlace::of(TimeOrder::Oldest, late));
     }

@@ -19,7 +19,9 @@ const LARGEST_SCAN: u64 = 2_000;
 
 /// How long an idle service needs to reach the last of `count` due dead letters.
 pub fn longest_wait(count: u64) -> Duration {
-    let (mut left, mut scan, mut wait) = (count, FIRST_SCAN, SCAN_INTERVAL);
+    let mut left = count;
+    let mut scan = FIRST_SCAN;
+    let mut wait = SCAN_INTERVAL;
     while left > scan {
         left -= scan;
         scan = (scan + SCAN_GROWTH).min(LARGEST_SCAN);

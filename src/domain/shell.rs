@@ -91,16 +91,18 @@ impl CommandLine {
     }
 
     pub fn text(&self) -> String {
-        match self.last.is_empty() {
-            true => self.words.join(" "),
-            false => format!("{} -- {}", self.words.join(" "), self.last.join(" ")),
+        if self.last.is_empty() {
+            self.words.join(" ")
+        } else {
+            format!("{} -- {}", self.words.join(" "), self.last.join(" "))
         }
     }
 }
 
 /// Splits at spaces outside quotes, and keeps the quotes. [`quote`] never puts a `'` between two others.
 fn split(text: &str) -> Vec<&str> {
-    let (mut quoted, mut escaped) = (false, false);
+    let mut quoted = false;
+    let mut escaped = false;
     let is_separator = |c: char| {
         quoted ^= c == '\'' && !escaped;
         escaped = c == '\\' && !quoted;

@@ -157,10 +157,8 @@ impl SearchText {
         let text = text.to_lowercase();
         let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
         text.match_indices(&self.lower).any(|(at, found)| {
-            let (before, after) = (
-                text[..at].chars().next_back(),
-                text[at + found.len()..].chars().next(),
-            );
+            let before = text[..at].chars().next_back();
+            let after = text[at + found.len()..].chars().next();
             !(digit(found.chars().next()) && digit(before)
                 || digit(found.chars().next_back()) && digit(after))
         })

@@ -51,7 +51,8 @@ impl IdArgs {
     /// Reads the ids, and reports duplicates and malformed lines. Fails if no valid id was given, except that an empty
     /// file or pipe is fine.
     pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
-        let (mut list, mut has_text) = (IdList::default(), false);
+        let mut list = IdList::default();
+        let mut has_text = false;
         for id in &self.ids {
             match text_of(id, console)? {
                 Some((name, text)) => list.read(name, text)?,

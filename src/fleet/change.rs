@@ -93,7 +93,8 @@ impl Fleet<'_> {
             .iter()
             .filter_map(|answer| answer.value.0)
             .any(|previewed| previewed.unknown > 0);
-        let (mut proposals, mut untouched) = (Vec::new(), Vec::new());
+        let mut proposals = Vec::new();
+        let mut untouched = Vec::new();
         for (member, answer) in self
             .members
             .iter_mut()
@@ -115,9 +116,10 @@ impl Fleet<'_> {
                 dry_run: lines(transcript, &self.layout)?,
             });
         }
-        match for_people {
-            true => self.console.print(&text(&proposals))?,
-            false => self.emit(&KIND, &proposals, Summary::new())?,
+        if for_people {
+            self.console.print(&text(&proposals))?
+        } else {
+            self.emit(&KIND, &proposals, Summary::new())?
         }
         if !untouched.is_empty() {
             self.console

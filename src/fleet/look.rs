@@ -20,7 +20,8 @@ impl Fleet<'_> {
                 .map(|answer| answer.value)
                 .collect::<Vec<_>>(),
         );
-        let (mut parts, mut texts) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut texts = Vec::new();
         for (member, answer) in self
             .members
             .iter_mut()

@@ -122,7 +122,8 @@ impl<'a> Fleet<'a> {
             });
             (result, console.into_transcript())
         };
-        let (mut answers, mut latest) = (Vec::new(), None::<Instant>);
+        let mut answers = Vec::new();
+        let mut latest = None::<Instant>;
         thread::scope(|scope| {
             let start = |member: &&mut Member| {
                 let profile = member.profile.clone();

@@ -11,7 +11,8 @@ pub struct Example {
 
 /// Every example, in the order of the file.
 pub fn examples() -> impl Iterator<Item = Example> {
-    let (mut command, mut purpose) = ("", "");
+    let mut command = "";
+    let mut purpose = "";
     include_str!("examples.txt")
         .lines()
         .filter_map(move |line| {

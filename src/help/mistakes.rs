@@ -58,10 +58,8 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
                 .hint(format!("run `{command} -h` for examples"))
         }
         ErrorKind::InvalidValue => {
-            let (flag, value) = (
-                one(ContextKind::InvalidArg)?,
-                one(ContextKind::InvalidValue)?,
-            );
+            let flag = one(ContextKind::InvalidArg)?;
+            let value = one(ContextKind::InvalidValue)?;
             let known = texts(error, ContextKind::ValidValue).join(", ");
             let error = match value.as_str() {
                 "" => Error::usage(format!("{} needs a value", name(&flag))),
@@ -77,25 +75,25 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             }
         }
         ErrorKind::ValueValidation => {
-            let (flag, value) = (
-                one(ContextKind::InvalidArg)?,
-                one(ContextKind::InvalidValue)?,
-            );
+            let flag = one(ContextKind::InvalidArg)?;
+            let value = one(ContextKind::InvalidValue)?;
             let wrong = Error::usage(format!(
                 "{} cannot be '{value}': {}",
                 name(&flag),
                 error.source()?
             ));
-            match error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
-                true => wrong.hint(format!(
+            if error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
+                wrong.hint(format!(
                     "to search for messages that contain it, run {}",
                     command!("find {}", quote(&value))
-                )),
-                false => wrong,
+                ))
+            } else {
+                wrong
             }
         }
         ErrorKind::ArgumentConflict => {
-            let (flag, other) = (one(ContextKind::InvalidArg)?, one(ContextKind::PriorArg)?);
+            let flag = one(ContextKind::InvalidArg)?;
+            let other = one(ContextKind::PriorArg)?;
             if flag == other {
                 return Some(Error::usage(format!(
                     "{} can only be used once",

@@ -85,10 +85,8 @@ fn unknown(words: &[&str], known: usize) -> Error {
 
 /// Replaces clap's help with our pages. Only commands whose names pass `may_be_asked` are rendered.
 pub fn with_pages(program: Command, may_be_asked: impl Fn(&str) -> bool) -> Command {
-    let (short, long) = (
-        first::page(&program, Length::Short),
-        first::page(&program, Length::Long),
-    );
+    let short = first::page(&program, Length::Short);
+    let long = first::page(&program, Length::Long);
     attach(program, short, long, &may_be_asked)
 }
 
@@ -110,10 +108,8 @@ fn attach(
         {
             return below;
         }
-        let (short, long) = (
-            page::page(&mut below, Length::Short),
-            page::page(&mut below, Length::Long),
-        );
+        let short = page::page(&mut below, Length::Short);
+        let long = page::page(&mut below, Length::Long);
         attach(below, short, long, may_be_asked)
     })
 }

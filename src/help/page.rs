@@ -93,12 +93,13 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         Length::Short => None,
         Length::Long => command.get_after_long_help().map(|after| {
             let lines = after.to_string();
-            let lines = lines
-                .lines()
-                .flat_map(|line| match line.chars().count() > WIDTH {
-                    true => wrap(line, WIDTH),
-                    false => vec![line.to_owned()],
-                });
+            let lines = lines.lines().flat_map(|line| {
+                if line.chars().count() > WIDTH {
+                    wrap(line, WIDTH)
+                } else {
+                    vec![line.to_owned()]
+                }
+            });
             lines.map(|line| line + "\n").collect::<String>() + "\n"
         }),
     };

@@ -69,7 +69,8 @@ fn without_groups(whole: &str, mark: char) -> Option<String> {
             .then(|| whole.to_owned());
     };
     let groups: Vec<&str> = whole.split(mark).collect();
-    let (first, last) = (groups.first()?, groups.last()?);
+    let first = groups.first()?;
+    let last = groups.last()?;
     let inner = groups
         .iter()
         .skip(1)

@@ -98,7 +98,8 @@ fn json<R: BufRead>(
     fields: &[&str],
     take: &mut dyn FnMut(u64, Entry<'_>),
 ) -> Result<()> {
-    let (name, first) = (records.name().to_owned(), records.line());
+    let name = records.name().to_owned();
+    let first = records.line();
     let line = Rc::new(Cell::new(first));
     let source = LineCounter {
         source: records.rest(),
@@ -107,7 +108,8 @@ fn json<R: BufRead>(
     };
     let mut values = serde_json::Deserializer::from_reader(source);
     let wrong = |error: serde_json::Error| {
-        let (line, message) = (first - 1 + error.line().max(1) as u64, error.to_string());
+        let line = first - 1 + error.line().max(1) as u64;
+        let message = error.to_string();
         // Drop serde's position, which is relative to the start of the JSON.
         let why = message.split(" at line ").next().unwrap_or_default();
         let what = if error.is_io() {
@@ -224,8 +226,9 @@ impl<'de> Visitor<'de> for Value<'_> {
 
     fn visit_map<A: MapAccess<'de>>(mut self, mut object: A) -> std::result::Result<(), A::Error> {
         let line = self.line.get();
-        let (mut found, mut is_first, mut is_report): (Option<(usize, String)>, _, _) =
-            (None, true, false);
+        let mut found: Option<(usize, String)> = None;
+        let mut is_first = true;
+        let mut is_report = false;
         while let Some(key) = object.next_key::<String>()? {
             // `-o json` has the rows of a report in `data`.
             if is_report && key == "data" {
@@ -344,7 +347,8 @@ impl IdList {
         let mut ids = self.ids;
         let mut places: Vec<usize> = (0..ids.len()).collect();
         places.sort_unstable_by_key(|&place| (ids[place], place));
-        let (mut again, mut duplicates) = (vec![false; ids.len()], 0);
+        let mut again = vec![false; ids.len()];
+        let mut duplicates = 0;
         for same in places.chunk_by(|&a, &b| ids[a] == ids[b]) {
             duplicates += usize::from(same.len() > 1);
             same[1..].iter().for_each(|&place| again[place] = true);
@@ -406,7 +410,8 @@ mod tests {
 
     #[test]
     fn ids_are_read_as_commands_print_them_and_people_copy_them() {
-        let (a, b): (Uuid, Uuid) = (A.parse().unwrap(), B.parse().unwrap());
+        let a: Uuid = A.parse().unwrap();
+        let b: Uuid = B.parse().unwrap();
         let upper = A.to_uppercase();
         for text in [
             format!("{A}\n{B}\n"),

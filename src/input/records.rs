@@ -214,7 +214,8 @@ mod tests {
             let mut read = Vec::new();
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
-                let (start, length) = (usize::try_from(start).unwrap(), length);
+                let start = usize::try_from(start).unwrap();
+                let length = length;
                 assert_eq!(
                     super::text(&text.as_bytes()[start..start + length]),
                     records.text()

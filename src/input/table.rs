@@ -221,7 +221,8 @@ pub fn same_name(one: &str, other: &str) -> bool {
 }
 
 fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String> {
-    let (mut fields, mut rest) = (Vec::new(), text);
+    let mut fields = Vec::new();
+    let mut rest = text;
     loop {
         if fields.len() == COLUMNS {
             return Err(format!("the row has more than {COLUMNS} fields"));

@@ -8,11 +8,9 @@ use regex_lite::Regex;
 const FORMS: &str = "`2026-12-22T21:00:00+00:00` or `2026-12-22 21:00:00Z`";
 
 static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let (day, time, offset) = (
-        r"\d{4,6}-\d\d-\d\d",
-        r"\d\d:\d\d(:\d\d(\.\d+)?)?",
-        r"(Z|[+-]\d\d(:?\d\d)?(:?\d\d)?)",
-    );
+    let day = r"\d{4,6}-\d\d-\d\d";
+    let time = r"\d\d:\d\d(:\d\d(\.\d+)?)?";
+    let offset = r"(Z|[+-]\d\d(:?\d\d)?(:?\d\d)?)";
     Regex::new(&format!("^{day}[T ]{time} ?{offset}( BC)?$")).ok()
 });
 

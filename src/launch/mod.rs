@@ -57,7 +57,8 @@ impl Launch {
             store.accept_partial_view();
             console.warn("results are partial: row-level security may hide rows from this role");
         }
-        let (limits, progress) = (store.limits(), store.progress());
+        let limits = store.limits();
+        let progress = store.progress();
         let (work_limit, disconnect_limit) = self.time_limits(&settings);
         let argv = redact_argv(&self.argv, &settings.redactor());
         let mut context = Context {

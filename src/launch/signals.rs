@@ -10,9 +10,10 @@ use crate::input::blocking::{child_has_terminal, stop_reading_on};
 /// If SIGHUP was ignored at startup it stays ignored, so that `nohup` works.
 pub async fn asked_to_stop() {
     let hung_up = async {
-        match ignores_hangup().await {
-            true => std::future::pending().await,
-            false => received(SignalKind::hangup()).await,
+        if ignores_hangup().await {
+            std::future::pending().await
+        } else {
+            received(SignalKind::hangup()).await
         }
     };
     tokio::select! {

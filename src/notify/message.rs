@@ -40,7 +40,8 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
 }
 
 fn title(alert: &Alert, event: Event) -> String {
-    let (subject, source) = (&alert.subject, alert.source);
+    let subject = &alert.subject;
+    let source = alert.source;
     let problems = counted(alert.problems.len(), "problem", "problems");
     short(&match event {
         Event::Problem => format!(

@@ -123,7 +123,8 @@ fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
 
 /// A command line without some `switches`, and without some `options` and their values.
 fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> {
-    let (mut words, mut kept) = (argv.iter(), Vec::new());
+    let mut words = argv.iter();
+    let mut kept = Vec::new();
     while let Some(word) = words.next() {
         let is_joined = |option: &&str| {
             word.strip_prefix(option)

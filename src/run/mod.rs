@@ -48,9 +48,12 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     }
     // A panic has its own exit code. The hook has already printed the message.
     let run = AssertUnwindSafe(|| run_command(&argv, env, streams));
-    catch_unwind(run).unwrap_or_else(|_| match names_check(&argv) {
-        true => ExitStatus::CHECK_UNKNOWN,
-        false => ExitStatus::Bug,
+    catch_unwind(run).unwrap_or_else(|_| {
+        if names_check(&argv) {
+            ExitStatus::CHECK_UNKNOWN
+        } else {
+            ExitStatus::Bug
+        }
     })
 }
 
@@ -352,9 +355,10 @@ fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
 
 /// Prints help to standard output if it was requested, and to standard error if arguments were missing.
 fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
-    let (out, terminal) = match asked {
-        true => (&mut streams.stdout, streams.stdout_is_terminal),
-        false => (&mut streams.stderr, streams.stderr_is_terminal),
+    let (out, terminal) = if asked {
+        (&mut streams.stdout, streams.stdout_is_terminal)
+    } else {
+        (&mut streams.stderr, streams.stderr_is_terminal)
     };
     let text = page.render();
     let text = named_page(&if terminal {

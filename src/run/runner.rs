@@ -49,7 +49,8 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
         env: launch.env.with_terminal(false),
         ..launch
     };
-    let (id, mut threads) = (Uuid::now_v7(), Threads::new());
+    let id = Uuid::now_v7();
+    let mut threads = Threads::new();
     let result = launch.clone().run(console, async |context| {
         serve(id, flags, &launch, context, &mut threads).await
     });
@@ -122,7 +123,8 @@ async fn serve(
             runner.service, context.settings.target
         ));
     }
-    let (mut tidied, mut is_failing) = (None::<Instant>, false);
+    let mut tidied = None::<Instant>;
+    let mut is_failing = false;
     loop {
         log_finished(threads, context.console);
         match context
@@ -188,11 +190,9 @@ fn start(
     context: &mut Context<'_>,
     threads: &mut Threads,
 ) {
-    let (id, runner_id, layout) = (
-        request.request_id,
-        runner.id,
-        context.console.layout().clone(),
-    );
+    let id = request.request_id;
+    let runner_id = runner.id;
+    let layout = context.console.layout().clone();
     let mut launch = launch.clone();
     launch.globals.connection.schemas = vec![runner.service.clone()];
     match thread::Builder::new()
@@ -224,11 +224,9 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
     shown.connection.clone().adopt();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
     let result = launch.run(&mut console, async |context| {
-        let (id, confirmed, is_takeover) = (
-            request.request_id,
-            submission.confirmed.clone(),
-            request.attempts > 1,
-        );
+        let id = request.request_id;
+        let confirmed = submission.confirmed.clone();
+        let is_takeover = request.attempts > 1;
         context.route = Route::OnRunner(Box::new(Requested {
             id,
             confirmed,

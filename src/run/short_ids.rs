@@ -216,9 +216,12 @@ fn takes_ids(argument: &clap::Arg) -> bool {
 
 /// Makes the id arguments of all commands accept any word.
 fn with_ids_as_text(command: clap::Command) -> clap::Command {
-    let as_text = |argument: clap::Arg| match takes_ids(&argument) {
-        true => argument.value_parser(value_parser!(String)),
-        false => argument,
+    let as_text = |argument: clap::Arg| {
+        if takes_ids(&argument) {
+            argument.value_parser(value_parser!(String))
+        } else {
+            argument
+        }
     };
     command.mut_args(as_text).mut_subcommands(with_ids_as_text)
 }

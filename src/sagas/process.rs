@@ -90,7 +90,8 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
         }
     };
     let group = ProcessGroup(child.id());
-    let (output, complaint) = (child.stdout.take(), child.stderr.take());
+    let output = child.stdout.take();
+    let complaint = child.stderr.take();
     // Read until both pipes close, because a background child may still write the answer.
     let (output, complaint, status) = tokio::join!(
         read_beginning(output, LONGEST_OUTPUT),

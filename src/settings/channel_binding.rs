@@ -25,14 +25,16 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
             .value("sslmode")
             .is_some_and(|mode| mode.value == "verify-full")
     {
-        return Err(match in_variable {
-            true => error,
-            false => error.hint("remove it; sslmode=verify-full already verifies the server"),
+        return Err(if in_variable {
+            error
+        } else {
+            error.hint("remove it; sslmode=verify-full already verifies the server")
         });
     }
-    let better = match has_roots {
-        true => &["sslmode=verify-full"][..],
-        false => &["sslmode=verify-full", "sslrootcert=system"],
+    let better = if has_roots {
+        &["sslmode=verify-full"][..]
+    } else {
+        &["sslmode=verify-full", "sslrootcert=system"]
     };
     let Some(string) = lookup
         .string_with("channel_binding")

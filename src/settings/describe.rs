@@ -141,7 +141,8 @@ fn judgement(judge: &Judge) -> [SettingRow; 4] {
             origin: Some(origin.to_owned()),
         }
     };
-    let (limits, standard) = (judge.limits, Limits::default());
+    let limits = judge.limits;
+    let standard = Limits::default();
     let rules: Vec<&str> = judge.rules.iter().map(|rule| rule.name.as_str()).collect();
     let classify = match rules[..] {
         [] => SettingRow {

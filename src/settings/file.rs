@@ -135,15 +135,16 @@ fn trace_url<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<String>, D::Error> {
     let template = String::deserialize(deserializer)?;
-    match Correlation::PLACEHOLDERS
+    if Correlation::PLACEHOLDERS
         .iter()
         .any(|placeholder| template.contains(placeholder))
     {
-        true => Ok(Some(template)),
-        false => Err(serde::de::Error::custom(format!(
+        Ok(Some(template))
+    } else {
+        Err(serde::de::Error::custom(format!(
             "must contain {}",
             Correlation::PLACEHOLDERS.join(" or ")
-        ))),
+        )))
     }
 }
 

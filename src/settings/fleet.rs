@@ -28,12 +28,9 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
         return Ok(fleet.profiles);
     }
     let known: Vec<String> = fleets.into_keys().collect();
-    Err(Error::config(format!("unknown fleet `{name}`")).hint(match known.is_empty() {
-        true => format!(
+    Err(Error::config(format!("unknown fleet `{name}`")).hint(if known.is_empty() { format!(
             "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the configuration file"
-        ),
-        false => format!("choose from: {}", known.join(", ")),
-    }))
+        ) } else { format!("choose from: {}", known.join(", ")) }))
 }
 
 /// The names of all fleets. There are none if the configuration has a mistake.
@@ -47,7 +44,8 @@ pub fn fleet_names(env: &Env) -> Vec<String> {
 
 pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fault>) {
     for (name, fleet) in fleets.iter() {
-        let (at, path) = (name.span().start, format!("fleet.{}", name.get_ref()));
+        let at = name.span().start;
+        let path = format!("fleet.{}", name.get_ref());
         let DeValue::Table(keys) = fleet.get_ref() else {
             faults.push(wrong_type(at, &path, fleet.get_ref(), "a table"));
             continue;

@@ -20,25 +20,27 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 
 /// Refuses zero, which would mean no limit.
 pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
-    match given.value.is_zero() {
-        true => Err(invalid_value(
+    if given.value.is_zero() {
+        Err(invalid_value(
             &given.origin,
             format!("the duration from {} is zero", given.origin),
         )
-        .hint("use a duration greater than zero; timeouts cannot be disabled")),
-        false => Ok(()),
+        .hint("use a duration greater than zero; timeouts cannot be disabled"))
+    } else {
+        Ok(())
     }
 }
 
 /// Rejects durations that the server would reject or treat as unlimited.
 pub(super) fn refuse_beyond_server(given: &Sourced<Duration>) -> Result<()> {
-    match given.value.as_millis() > 0 && given.value <= LONGEST {
-        true => Ok(()),
-        false => Err(invalid_value(
+    if given.value.as_millis() > 0 && given.value <= LONGEST {
+        Ok(())
+    } else {
+        Err(invalid_value(
             &given.origin,
             format!("the timeout from {} is out of range", given.origin),
         )
-        .hint("use a duration from 1ms to 24days")),
+        .hint("use a duration from 1ms to 24days"))
     }
 }
 

@@ -64,9 +64,10 @@ pub(super) fn select(
             })
         }
         SourceChoice::Profile(name) => {
-            let demo = match is_demo(&name.value) {
-                true => Some(running_demo(env, problems)?),
-                false => None,
+            let demo = if is_demo(&name.value) {
+                Some(running_demo(env, problems)?)
+            } else {
+                None
             };
             let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
             let url = problems.keep(profile.url(env))?;

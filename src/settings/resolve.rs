@@ -194,9 +194,10 @@ pub(super) fn gather(
     let selected = profile::select(flags, env, configuration.as_ref(), problems);
     // Without the requested profile or URL, we would resolve the wrong target.
     let mut selected = selected.unwrap_or_default();
-    let lookup = match problems.is_empty() {
-        true => problems.keep(Lookup::open(selected.url.as_ref(), env)),
-        false => None,
+    let lookup = if problems.is_empty() {
+        problems.keep(Lookup::open(selected.url.as_ref(), env))
+    } else {
+        None
     };
     let target = lookup
         .as_ref()
@@ -445,9 +446,10 @@ impl Inputs<'_> {
     }
 
     fn partial_view(&self) -> Result<Sourced<bool>> {
-        match self.flags.partial_view {
-            true => Ok(Sourced::new(true, Origin::Flag("--partial-view"))),
-            false => self.switch("WHIZBANG_PARTIAL_VIEW", |file| file.partial_view, false),
+        if self.flags.partial_view {
+            Ok(Sourced::new(true, Origin::Flag("--partial-view")))
+        } else {
+            self.switch("WHIZBANG_PARTIAL_VIEW", |file| file.partial_view, false)
         }
     }
 

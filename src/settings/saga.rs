@@ -183,7 +183,8 @@ impl CallFile {
 /// Validates the tables under `saga`. `profiles` lists the profiles that exist.
 pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<Fault>) {
     for (name, saga) in sagas.iter() {
-        let (at, path) = (name.span().start, format!("saga.{}", name.get_ref()));
+        let at = name.span().start;
+        let path = format!("saga.{}", name.get_ref());
         let plain = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.get_ref().is_empty() || !name.get_ref().chars().all(plain) {
             faults.push(Fault::new(

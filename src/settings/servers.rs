@@ -171,9 +171,10 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
             .map(|addresses| address(at, addresses))
             .transpose()?
             .flatten();
-        let host = match name.is_empty() {
-            true => default_host(env, port),
-            false => host(Sourced::new(name, origin.clone()), address.as_ref())?,
+        let host = if name.is_empty() {
+            default_host(env, port)
+        } else {
+            host(Sourced::new(name, origin.clone()), address.as_ref())?
         };
         Ok(Server {
             host,
@@ -195,9 +196,12 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
     let Some(given) = lookup.value("port") else {
         return Ok(Sourced::default(vec![DEFAULT_PORT]));
     };
-    let port = |text: &String| match text.is_empty() {
-        true => Some(DEFAULT_PORT),
-        false => text.parse().ok().filter(|port| *port > 0),
+    let port = |text: &String| {
+        if text.is_empty() {
+            Some(DEFAULT_PORT)
+        } else {
+            text.parse().ok().filter(|port| *port > 0)
+        }
     };
     match list(&given.value).iter().map(port).collect() {
         Some(ports) => Ok(Sourced::new(ports, given.origin)),

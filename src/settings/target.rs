@@ -261,19 +261,18 @@ pub(super) fn resolve(
             .iter()
             .all(|server| matches!(server.host.value, Host::Socket(_)))
     };
-    let tls = match servers.as_ref().is_some_and(on_sockets) {
-        true => Some(Tls::on_socket()),
-        false => tls::resolve(lookup, env, problems),
+    let tls = if servers.as_ref().is_some_and(on_sockets) {
+        Some(Tls::on_socket())
+    } else {
+        tls::resolve(lookup, env, problems)
     };
-    let (mut servers, wanted, shuffled, user, database, server_options, tls) = (
-        servers?,
-        wanted?,
-        shuffled?,
-        user?,
-        database?,
-        server_options?,
-        tls?,
-    );
+    let mut servers = servers?;
+    let wanted = wanted?;
+    let shuffled = shuffled?;
+    let user = user?;
+    let database = database?;
+    let server_options = server_options?;
+    let tls = tls?;
     let mut notes = tls.notes;
     notes.extend(servers.iter().filter_map(mixed_origins_note));
     let given = lookup
@@ -335,7 +334,9 @@ fn mixed_origins_note(server: &Server) -> Option<String> {
         .address
         .as_ref()
         .filter(|address| address.origin != server.host.origin)?;
-    let (host, at, origin) = (&server.host, address.value, &address.origin);
+    let host = &server.host;
+    let at = address.value;
+    let origin = &address.origin;
     Some(format!(
         "host {} from {} uses address {at} from {origin}",
         host.value, host.origin

@@ -69,10 +69,8 @@ pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String
         &ParseOptions::default(),
     )
     .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
-    let (mut pending, mut found) = (
-        Vec::from_iter(root.map(|root| (String::new(), root))),
-        Vec::new(),
-    );
+    let mut pending = Vec::from_iter(root.map(|root| (String::new(), root)));
+    let mut found = Vec::new();
     while let Some((path, value)) = pending.pop() {
         match value {
             JsonValue::String(text) => found.push((path, text.into_owned())),

@@ -74,7 +74,8 @@ impl Webhook {
 
 pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
     for (name, webhook) in webhooks.iter() {
-        let (at, path) = (name.span().start, format!("notify.{}", name.get_ref()));
+        let at = name.span().start;
+        let path = format!("notify.{}", name.get_ref());
         let DeValue::Table(keys) = webhook.get_ref() else {
             faults.push(wrong_type(at, &path, webhook.get_ref(), "a table"));
             continue;

@@ -34,7 +34,8 @@ impl Destination {
         let file = options
             .open(&temporary)
             .map_err(|error| failure(path, error))?;
-        let (path, file) = (path.to_owned(), BufWriter::new(file));
+        let path = path.to_owned();
+        let file = BufWriter::new(file);
         Ok(Self {
             path,
             temporary,

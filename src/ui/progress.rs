@@ -59,9 +59,10 @@ impl Progress {
 }
 
 fn style(has_total: bool) -> ProgressStyle {
-    let template = match has_total {
-        true => "{prefix}: {human_pos} of {human_len}{pace}{msg}",
-        false => "{prefix}: {human_pos}{pace}{msg}",
+    let template = if has_total {
+        "{prefix}: {human_pos} of {human_len}{pace}{msg}"
+    } else {
+        "{prefix}: {human_pos}{pace}{msg}"
     };
     let style =
         ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());

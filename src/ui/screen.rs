@@ -30,10 +30,8 @@ type Hook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
 impl Screen {
     /// Switches to raw mode and the alternate screen.
     pub fn open(colour: bool) -> Result<Self> {
-        let (terminal, keyboard) = (
-            Terminal::new(CrosstermBackend::new(io::stdout())).map_err(failure)?,
-            Keyboard::open()?,
-        );
+        let terminal = Terminal::new(CrosstermBackend::new(io::stdout())).map_err(failure)?;
+        let keyboard = Keyboard::open()?;
         let previous_hook: Arc<Hook> = Arc::new(std::panic::take_hook());
         let report_panic = Arc::clone(&previous_hook);
         // Leave the alternate screen first, or the panic message would vanish with it.

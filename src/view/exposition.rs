@@ -110,7 +110,8 @@ impl Exposition {
                     Behaviour::Gauge => "gauge",
                     Behaviour::Counter => "counter",
                 };
-                let (name, help) = (family.name, escaped(family.help, false));
+                let name = family.name;
+                let help = escaped(family.help, false);
                 let _ = write!(
                     text,
                     "# HELP {name} {help}\n# TYPE {name} {behaviour}\n{samples}"

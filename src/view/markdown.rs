@@ -58,7 +58,8 @@ pub fn code(line: &str) -> String {
     if line.is_empty() {
         return String::new();
     }
-    let (fence, padding) = (fence(line, 1), if line.contains('`') { " " } else { "" });
+    let fence = fence(line, 1);
+    let padding = if line.contains('`') { " " } else { "" };
     format!("{fence}{padding}{}{padding}{fence}", escape_terminal(line))
 }
 
@@ -185,9 +186,12 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         .filter(|&index| !is_nothing(&row[index]))
         .collect();
     visible.sort_by_key(|&index| !columns[index].lead);
-    let (mut headline, mut facts, mut sections) = (String::new(), String::new(), String::new());
+    let mut headline = String::new();
+    let mut facts = String::new();
+    let mut sections = String::new();
     for index in visible {
-        let (label, cell) = (columns[index].label(), &row[index]);
+        let label = columns[index].label();
+        let cell = &row[index];
         match cell {
             Cell::Rows(Rows { rows, .. }) if rows.is_empty() => {}
             Cell::Rows(Rows { columns, rows }) => {
@@ -210,9 +214,10 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
             Cell::Text(lines) if lines.contains('\n') => sections += &block(&label, "", lines),
             _ => {
                 let value = value(cell, &one_line(&columns[index], cell, layout));
-                match label.is_empty() {
-                    true => headline += &format!("### {}\n\n", value.trim()),
-                    false => facts += &format!("- **{label}:** {}\n", value.trim()),
+                if label.is_empty() {
+                    headline += &format!("### {}\n\n", value.trim())
+                } else {
+                    facts += &format!("- **{label}:** {}\n", value.trim())
                 }
             }
         }

@@ -665,10 +665,8 @@ mod tests {
 
     #[test]
     fn colour_is_added_to_a_word_and_changes_no_width() {
-        let (plain, coloured) = (
-            written(&[row("failed", "no")], Some(80), false),
-            written(&[row("failed", "no")], Some(80), true),
-        );
+        let plain = written(&[row("failed", "no")], Some(80), false);
+        let coloured = written(&[row("failed", "no")], Some(80), true);
         let start = coloured.find('\u{1b}').unwrap();
         assert!(coloured[start..].contains("failed"), "{coloured:?}");
         let mut stripped = String::new();

@@ -129,7 +129,8 @@ impl<'a> Writer<'a> {
 
     fn json_head(&mut self) -> io::Result<()> {
         let generated_at = self.layout.now.rfc3339();
-        let (kind, version) = (json!(self.shown.outline.name), self.shown.outline.version);
+        let kind = json!(self.shown.outline.name);
+        let version = self.shown.outline.version;
         write!(
             self.out,
             "{{\n  \"kind\": {kind},\n  \"version\": {version},\n  \"generated_at\": {},\n  \"data\": [",

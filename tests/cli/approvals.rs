@@ -42,7 +42,8 @@ impl GuardedDatabase {
             }
             people.push((role, url));
         }
-        let (omar, maria) = (people.remove(1), people.remove(0));
+        let omar = people.remove(1);
+        let maria = people.remove(0);
         Self { db, maria, omar }
     }
 

@@ -63,7 +63,8 @@ fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
 }
 
 async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
-    let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let stream = Uuid::now_v7();
     let first = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
@@ -141,7 +142,8 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
 }
 
 async fn an_operation_shows_what_it_changed(db: TestDatabase) {
-    let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let stream = Uuid::now_v7();
     let id = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;

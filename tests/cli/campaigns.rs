@@ -32,7 +32,8 @@ fn held() -> Row {
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (probe, other) = (db.insert(held()).await, db.insert(held()).await);
+    let probe = db.insert(held()).await;
+    let other = db.insert(held()).await;
     let before = run(&db, &["dlq", "campaigns", "-o", "json"])
         .expect_status(0)
         .json();

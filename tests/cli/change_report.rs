@@ -126,10 +126,8 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
 }
 
 async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
-    let (parked, waiting) = (
-        db.insert(Row::outbox().parked()).await.to_string(),
-        waiting_row(&db).await,
-    );
+    let parked = db.insert(Row::outbox().parked()).await.to_string();
+    let waiting = waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
     let run = |more: &[&str]| -> Output {
         change(

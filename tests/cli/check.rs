@@ -81,7 +81,8 @@ fn read(output: &Output) -> Answer {
             "it would be taken for performance data: {line}"
         );
     }
-    let (first, perf) = (text.trim_end().to_owned(), performance_data(data.trim()));
+    let first = text.trim_end().to_owned();
+    let perf = performance_data(data.trim());
     Answer {
         status: output.status,
         first,
@@ -500,7 +501,8 @@ async fn open_findings_count_by_severity() {
     let ask = |config: &str, args: &[&str]| {
         read(&run(config, &[&["check", "invariants"], args].concat()))
     };
-    let (warning, critical) = (invariants("warning"), invariants("critical"));
+    let warning = invariants("warning");
+    let critical = invariants("critical");
     db.execute("CREATE TABLE public.wrong (key text)").await;
     let never = ask(&warning, &[]);
     assert_eq!(

@@ -13,7 +13,9 @@ use crate::support::era::Era;
 /// The database as Npgsql would name it, and its password.
 fn npgsql(db: &TestDatabase) -> (String, String) {
     let url = url::Url::parse(&db.tcp_url()).unwrap();
-    let (host, port, user) = (url.host_str().unwrap(), url.port().unwrap(), url.username());
+    let host = url.host_str().unwrap();
+    let port = url.port().unwrap();
+    let user = url.username();
     (
         format!(
             "Host={host};Port={port};Username={user};Database={}",
@@ -62,11 +64,9 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
     let program = Whizbang::without_database()
         .config(before)
         .env("DOTNET_ENVIRONMENT", "Development");
-    let (folder, home, config) = (
-        solution(&db, program.home()),
-        program.home().to_owned(),
-        config_of(&program),
-    );
+    let folder = solution(&db, program.home());
+    let home = program.home().to_owned();
+    let config = config_of(&program);
     let program = program
         .args(["connect", "--name", "orders", "--yes", "-o", "json"])
         .args([&folder]);
@@ -141,7 +141,8 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();
-    let (folder, config) = (solution(&db, program.home()), config_of(&program));
+    let folder = solution(&db, program.home());
+    let config = config_of(&program);
     let program = program.args(["connect"]).args([folder]);
     let mut terminal = program.spawn_on_terminal_of(24, 200);
     terminal.expect("secrets.json");
@@ -169,7 +170,8 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
                 "Host=db.invalid;Database=orders",
             )
             .env("CHAT_DB_URI", "postgresql://127.0.0.1:1/chat");
-        let (home, config) = (program.home().to_owned(), config_of(&program));
+        let home = program.home().to_owned();
+        let config = config_of(&program);
         let output = program.args(["connect"]).args([home]).args(more);
         (output.run(), fs::read_to_string(config).unwrap_or_default())
     };

@@ -69,7 +69,8 @@ impl PrivateServer {
 
     /// `doctor` against `name`, which is given this server's address.
     fn doctor(&self, name: &str, parameters: &str) -> Output {
-        let (password, port) = (self.server.password().unwrap(), self.server.port());
+        let password = self.server.password().unwrap();
+        let port = self.server.port();
         let url = format!(
             "postgresql://postgres:{password}@{name}:{port}/postgres?hostaddr=127.0.0.1&{parameters}"
         );
@@ -179,7 +180,8 @@ fn the_first_suitable_server_is_used() {
     );
     primary = PrivateServer::start(primary.folder);
     let standby = PrivateServer::start(copy);
-    let (first, second) = (standby.server.port(), primary.server.port());
+    let first = standby.server.port();
+    let second = primary.server.port();
     // Nothing listens at port 1.
     let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
     let password = primary.server.password().unwrap();
@@ -213,7 +215,8 @@ fn the_first_suitable_server_is_used() {
 fn services_passwords_and_dotnet_connection_strings_work() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
-    let (password, port) = (server.server.password().unwrap(), server.server.port());
+    let password = server.server.password().unwrap();
+    let port = server.server.port();
     server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
     let program = || Whizbang::without_database().args(["doctor", "-o", "json"]);
 

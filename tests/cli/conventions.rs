@@ -251,7 +251,8 @@ async fn control_characters_and_nul_are_refused() {
 }
 
 async fn ids_of_a_list_feed_a_change(db: TestDatabase) {
-    let (first, second) = (waiting_row(&db).await, waiting_row(&db).await);
+    let first = waiting_row(&db).await;
+    let second = waiting_row(&db).await;
     let input = format!("{first}\r\n{second}\n");
     let output = Whizbang::new(&db)
         .args(["park", "-", "--reason", "r", "--yes", "-o", "ids"])
@@ -479,10 +480,8 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
             .expect_status(0)
             .stdout
     };
-    let (utc, local) = (
-        "2026-01-02T03:04:05.000006Z",
-        "2026-01-02T08:34:05.000006+05:30",
-    );
+    let utc = "2026-01-02T03:04:05.000006Z";
+    let local = "2026-01-02T08:34:05.000006+05:30";
     assert!(
         show(&[]).contains("59m") && !show(&[]).contains("2026-01-02"),
         "{}",

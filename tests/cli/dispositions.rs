@@ -85,7 +85,8 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
         .insert(DeadLetter::outbox().column("dead_lettered_at", "1969-07-20T20:17:40Z"))
         .await;
     let third = db.insert(DeadLetter::outbox()).await;
-    let (mut shown, mut after) = (Vec::new(), None::<String>);
+    let mut shown = Vec::new();
+    let mut after = None::<String>;
     for _ in 0..3 {
         let cursor = after.iter().flat_map(|cursor| ["--after", cursor]);
         let page = Whizbang::new(&db)
@@ -551,7 +552,8 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
         .await
         .unwrap();
     let start = || dlq(&db, &["hold", &id, "--lock-timeout", "60s", "-o", "json"]);
-    let (first, second) = (start(), start());
+    let first = start();
+    let second = start();
     let running = [first.spawn(), second.spawn()];
     let waiting = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
     while db.scalar::<i64>(waiting).await < 2 {
@@ -899,12 +901,11 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
             &[verb, &[&db.insert(held()).await.to_string()]].concat(),
         )
         .expect_status(0);
-        let (unknown, own) = (
-            db.insert(held()).await.to_string(),
-            db.insert(held().column("dead_lettered_by", json!(instance)))
-                .await
-                .to_string(),
-        );
+        let unknown = db.insert(held()).await.to_string();
+        let own = db
+            .insert(held().column("dead_lettered_by", json!(instance)))
+            .await
+            .to_string();
         add_billing_service(&db).await;
         let schema = ["--schema", "orders_svc", "-o", "json"];
         let output = run(&db, &[verb, &[&unknown], &schema].concat()).expect_status(6);

@@ -143,11 +143,9 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
         let id = |line| serde_json::from_str::<Value>(line).unwrap()["dead_letter_id"].clone();
         output.stdout.lines().map(id).collect::<Vec<_>>()
     };
-    let (named, message, unknown) = (
-        named.to_string(),
-        message.to_string(),
-        Uuid::now_v7().to_string(),
-    );
+    let named = named.to_string();
+    let message = message.to_string();
+    let unknown = Uuid::now_v7().to_string();
     let mut both = [json!(named), json!(of_message)];
     both.sort_by_key(Value::to_string);
     assert_eq!(exported(&[&message, &named], 0), both);
@@ -230,7 +228,8 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     let folder = tempfile::tempdir().unwrap();
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
-    let (path, program) = (pipe.clone(), Whizbang::new(&db).args(["dlq", "export"]));
+    let path = pipe.clone();
+    let program = Whizbang::new(&db).args(["dlq", "export"]);
     let running = std::thread::spawn(move || program.run_into(&path));
     // Opened, and not read from: the pipe is full long before the page is written.
     let reader = fs::File::open(&pipe).unwrap();

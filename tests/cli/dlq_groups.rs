@@ -187,10 +187,8 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
             .generation(generation)
             .at(at)
     };
-    let (known, fresh) = (
-        "System.Exception: known to us",
-        "System.FormatException: no such currency",
-    );
+    let known = "System.Exception: known to us";
+    let fresh = "System.FormatException: no such currency";
     db.insert(
         letter(known, "1.0", "-3h")
             .status(3)

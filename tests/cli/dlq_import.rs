@@ -442,7 +442,8 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
     let db = TestDatabase::new(Era::EPlus).await;
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
-    let (lines, csv) = (export(&db), whole(&db, "csv"));
+    let lines = export(&db);
+    let csv = whole(&db, "csv");
     let (heading, rows) = csv.split_once("\r\n").unwrap();
     let width = heading.split(',').count();
     let forms: [(&str, Vec<u8>); 9] = [
@@ -544,7 +545,8 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
 async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDatabase) {
     db.insert(DeadLetter::outbox().message_type("Shop.Paid"))
         .await;
-    let (lines, file) = (export(&db), tempfile::NamedTempFile::new().unwrap());
+    let lines = export(&db);
+    let file = tempfile::NamedTempFile::new().unwrap();
     clear(&db).await;
     std::fs::write(&file, &lines).unwrap();
     let program = Whizbang::new(&db).args([

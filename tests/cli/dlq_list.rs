@@ -215,7 +215,8 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     }
     let oldest = ["--all-schemas", "--sort", "oldest"];
     assert_eq!(ids(&db, &oldest), all);
-    let (mut paged, mut after) = (Vec::new(), None::<String>);
+    let mut paged = Vec::new();
+    let mut after = None::<String>;
     while paged.len() < 4 {
         let mut args = [&oldest[..], &["--limit", "1", "-o", "json"]].concat();
         args.extend(after.iter().flat_map(|cursor| ["--after", cursor.as_str()]));
@@ -344,7 +345,8 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
         "x".repeat(500_000)
     );
     let forty = "1234567890123456789012345678901234567890";
-    let (id, huge) = (Uuid::now_v7(), Uuid::now_v7());
+    let id = Uuid::now_v7();
+    let huge = Uuid::now_v7();
     let odd = [
         DeadLetter::outbox()
             .at("294276-12-31T23:59:59.999999Z")
@@ -577,7 +579,8 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
     ] {
         let all = dlq_list(&db, &[scope, &["-o", "json"]].concat()).expect_status(0);
         assert_eq!(pairs(all), expected, "{scope:?}");
-        let (mut paged, mut after) = (Vec::new(), None::<String>);
+        let mut paged = Vec::new();
+        let mut after = None::<String>;
         loop {
             let mut args = [scope, &["-o", "json", "--limit", "1"]].concat();
             if let Some(cursor) = &after {

@@ -181,10 +181,8 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
 
 async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (known, unknown) = (
-        db.insert(DeadLetter::inbox()).await.to_string(),
-        Uuid::now_v7().to_string(),
-    );
+    let known = db.insert(DeadLetter::inbox()).await.to_string();
+    let unknown = Uuid::now_v7().to_string();
     let show = run(
         &db,
         &["dlq", "show", &unknown, "x\u{1b}y", &known, "-o", "ids"],
@@ -315,7 +313,8 @@ async fn due_pages_by_time(db: TestDatabase) {
         expected.push((minutes, db.insert(row).await));
     }
     expected.sort();
-    let (mut seen, mut after) = (Vec::new(), None::<String>);
+    let mut seen = Vec::new();
+    let mut after = None::<String>;
     loop {
         let mut args = vec!["dlq", "due", "--limit", "1", "-o", "json"];
         if let Some(cursor) = &after {

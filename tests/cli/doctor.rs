@@ -78,7 +78,8 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
 async fn what_waits_for_the_stamper_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(status(&doctor(&db, &db.url()), "outbox-sequence"), "ok");
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(
         Row::stored_event(stream, 1)
             .id(event)

@@ -89,7 +89,8 @@ async fn letter(db: &TestDatabase, id: Uuid) -> Value {
 }
 
 fn differing(one: &Value, other: &Value) -> Vec<String> {
-    let (one, other) = (one.as_object().unwrap(), other.as_object().unwrap());
+    let one = one.as_object().unwrap();
+    let other = other.as_object().unwrap();
     let mut names: Vec<String> = one
         .iter()
         .filter(|(name, value)| other[*name] != **value)
@@ -111,7 +112,8 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
         // Three cases: promoted by us (all columns come back), known only from its dead letter, and with a stored
         // event.
         for (promoted, stored) in [(true, false), (false, false), (false, true)] {
-            let (stream, message) = (Uuid::now_v7(), Uuid::now_v7());
+            let stream = Uuid::now_v7();
+            let message = Uuid::now_v7();
             let mut letters = Vec::new();
             for db in [&db, &other] {
                 if stored {
@@ -169,10 +171,8 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 .args([letters[1].to_string()])
                 .run()
                 .expect_status(0);
-            let (mut ours, theirs) = (
-                row(&db, table.name(), new).await,
-                row(&other, table.name(), message).await,
-            );
+            let mut ours = row(&db, table.name(), new).await;
+            let theirs = row(&other, table.name(), message).await;
             assert_eq!(ours["event_data"]["p"], json!({"sku": "B-2"}));
             assert_eq!(ours["status"], theirs["status"].as_i64().unwrap() & !6);
             ours["status"] = theirs["status"].clone();
@@ -237,11 +237,10 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         1,
         "nothing is left of the making"
     );
-    let (image, made): (Value, Value) = (
-        db.scalar("SELECT before FROM whizbang_operator.items")
-            .await,
-        db.scalar("SELECT after FROM whizbang_operator.items").await,
-    );
+    let image: Value = db
+        .scalar("SELECT before FROM whizbang_operator.items")
+        .await;
+    let made: Value = db.scalar("SELECT after FROM whizbang_operator.items").await;
     assert_eq!(image, before, "the old body is kept");
     assert_eq!(
         (&made["message_id"], &made["event_data"]["p"]),

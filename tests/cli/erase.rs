@@ -22,7 +22,8 @@ on_eras!(
 
 /// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
 async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
-    let (stream, body) = (Uuid::now_v7(), json!({"p": {"name": secret}}));
+    let stream = Uuid::now_v7();
+    let body = json!({"p": {"name": secret}});
     promote(
         db,
         db.insert(Row::outbox().stream(stream).body(body.clone()))
@@ -85,10 +86,8 @@ fn verify(db: &TestDatabase) {
 }
 
 async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
-    let (purged, _) = (
-        stream_with(&db, "Lovelace").await,
-        stream_with(&db, "Babbage").await,
-    );
+    let purged = stream_with(&db, "Lovelace").await;
+    let _ = stream_with(&db, "Babbage").await;
     change(
         &db,
         &["dlq", "purge", "--older-than", "90d", "--chunk", "3"],

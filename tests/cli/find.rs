@@ -96,7 +96,8 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
 
 async fn an_id_is_found_whatever_it_names(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
-    let (stream, message) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let message = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     let waiting = db.insert(Row::inbox()).await;
@@ -204,7 +205,9 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
 
 /// Splits a line as a shell would. Supports single quotes only.
 fn shell(line: &str) -> Vec<String> {
-    let (mut words, mut quoted, mut literal) = (vec![String::new()], false, false);
+    let mut words = vec![String::new()];
+    let mut quoted = false;
+    let mut literal = false;
     for c in line.chars() {
         match c {
             c if literal => {

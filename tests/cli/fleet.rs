@@ -23,10 +23,8 @@ struct Shop {
 
 impl Shop {
     async fn new() -> Self {
-        let (orders, payments) = (
-            TestDatabase::new(Era::C).await,
-            TestDatabase::new(Era::EPlus).await,
-        );
+        let orders = TestDatabase::new(Era::C).await;
+        let payments = TestDatabase::new(Era::EPlus).await;
         for db in [&orders, &payments] {
             db.insert(Row::live_instance()).await;
         }
@@ -87,7 +85,8 @@ impl Shop {
 
     /// Follows the cursor to the end of a list, and returns two fields of each row.
     fn pages(&self, list: &str, id: &str) -> Vec<Value> {
-        let (mut rows, mut after) = (Vec::new(), String::new());
+        let mut rows = Vec::new();
+        let mut after = String::new();
         loop {
             let page = self
                 .run(&format!("{list} --fleet shop -o json{after}"))
@@ -460,7 +459,8 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
 async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let mut shop = Shop::new().await;
     add_billing_service(&shop.orders).await;
-    let (shared, other) = (shop.orders.operator_url(), shop.payments.operator_url());
+    let shared = shop.orders.operator_url();
+    let other = shop.payments.operator_url();
     shop.config = format!(
         "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n[profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
          [profile.payments]\nurl = '{other}'\n[fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
@@ -475,10 +475,8 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
         .expect_status(0)
         .json();
     let id = held["summary"]["operation_id"].as_str().unwrap();
-    let (short, long) = (
-        format!("undo {id} --yes"),
-        format!("operation undo {id} --yes"),
-    );
+    let short = format!("undo {id} --yes");
+    let long = format!("operation undo {id} --yes");
     for (typed, printed) in [
         ("undo --yes", &short),
         (short.as_str(), &short),
@@ -597,10 +595,8 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
             .args(line.split(' '))
             .run()
     };
-    let (alone, in_fleet) = (
-        run("config check"),
-        run("config check --fleet shop").expect_status(78),
-    );
+    let alone = run("config check");
+    let in_fleet = run("config check --fleet shop").expect_status(78);
     assert!(alone.stdout.contains("bank") && in_fleet.stdout.contains("bank"));
     run("help dlq list --fleet shop").expect_status(0);
 }

@@ -283,7 +283,8 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     ];
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
-        let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+        let stream = Uuid::now_v7();
+        let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
         let row = table
             .row()
@@ -334,7 +335,8 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
 async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
     let (role, url) = granted(&db, &[]).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
-        let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+        let stream = Uuid::now_v7();
+        let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
         let id = db
             .insert(table.row().stream(stream).event(event))
@@ -371,10 +373,8 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
 #[tokio::test]
 async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = paid("PAID").await;
-    let (to_complete, to_sweep) = (
-        captured(&db, 2, "WAITING").await,
-        captured(&db, 3, "PAID").await,
-    );
+    let to_complete = captured(&db, 2, "WAITING").await;
+    let to_sweep = captured(&db, 3, "PAID").await;
     db.insert(Row::outbox().stream(to_undo.parse().unwrap()))
         .await;
     let url = db.operator_url();

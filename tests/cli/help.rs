@@ -106,7 +106,8 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
                 .unwrap_err()
                 .to_string()
         };
-        let (short, long) = (page("-h"), page("--help"));
+        let short = page("-h");
+        let long = page("--help");
         for line in short.lines().chain(long.lines()) {
             assert!(line.chars().count() <= 80, "{path}: {line}");
         }

@@ -195,7 +195,8 @@ async fn long_query_output_is_truncated() {
 }
 
 async fn a_healthy_service_violates_nothing(db: TestDatabase) {
-    let (stream, live) = (Uuid::now_v7(), db.insert(Row::live_instance()).await);
+    let stream = Uuid::now_v7();
+    let live = db.insert(Row::live_instance()).await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.insert(Row::cursor(stream, Some(event))).await;
     for table in WorkTable::ALL {
@@ -401,10 +402,8 @@ async fn an_inbox_row_without_a_state_row_is_found() {
 }
 
 async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
-    let (live, gone) = (
-        db.insert(Row::live_instance()).await,
-        db.insert(Row::gone_instance()).await,
-    );
+    let live = db.insert(Row::live_instance()).await;
+    let gone = db.insert(Row::gone_instance()).await;
     let mut expected = Vec::new();
     for table in WorkTable::ALL {
         db.insert(table.row().leased_by(live, "4m")).await;

@@ -24,7 +24,8 @@ impl Shop {
     }
 
     fn show(&self, id: Uuid, args: &[&str]) -> Output {
-        let (a, b) = (self.a.url(), self.b.url());
+        let a = self.a.url();
+        let b = self.b.url();
         let config = format!(
             "[profile.a]\nurl = '{a}'\n[profile.b]\nurl = '{b}'\n[fleet.shop]\nprofiles = ['a', 'b']\n"
         );

@@ -148,7 +148,8 @@ fn order(tenant: &str) -> Value {
 #[tokio::test]
 async fn a_tenant_narrows_lists_changes_and_searches() {
     let db = TestDatabase::new(Era::EPlus).await;
-    let (mut letters, mut rows) = (Vec::new(), Vec::new());
+    let mut letters = Vec::new();
+    let mut rows = Vec::new();
     for tenant in ["acme", "souq"] {
         letters.push(
             db.insert(DeadLetter::outbox().body(order(tenant)))

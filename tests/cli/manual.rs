@@ -251,11 +251,9 @@ fn lasting(text: &str) -> String {
         let mut kept = String::new();
         while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
             let digits = rest[start..].bytes().take_while(u8::is_ascii_digit).count();
-            let (before, number, after) = (
-                &rest[..start],
-                &rest[start..start + digits],
-                &rest[start + digits..],
-            );
+            let before = &rest[..start];
+            let number = &rest[start..start + digits];
+            let after = &rest[start + digits..];
             let alone = !before.ends_with(|letter: char| letter.is_alphanumeric() || letter == '.');
             let unit = after.starts_with(['s', 'm', 'h', 'd'])
                 && !after[1..].starts_with(char::is_alphanumeric);
@@ -304,7 +302,8 @@ async fn examples_are_what_the_program_prints(name: &str) {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     let mut known = Ids::of(&demo).await;
-    let (mut page, mut different) = (String::new(), Vec::new());
+    let mut page = String::new();
+    let mut different = Vec::new();
     let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
         page.extend([line, "\n"]);

@@ -49,10 +49,8 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     db.insert(DeadLetter::outbox()).await;
-    let (parked, unparked) = (
-        db.insert(Row::outbox()).await.to_string(),
-        db.insert(Row::outbox()).await.to_string(),
-    );
+    let parked = db.insert(Row::outbox()).await.to_string();
+    let unparked = db.insert(Row::outbox()).await.to_string();
     let change = |actor: &str, args: &[&str]| {
         Whizbang::new(&db)
             .args(args)
@@ -112,7 +110,8 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
 /// Runs the commands of docs/many.md as they are written, between two demos.
 #[test]
 fn dead_letters_can_be_tried_on_staging() {
-    let (production, staging) = (Demo::new(), Demo::new());
+    let production = Demo::new();
+    let staging = Demo::new();
     let (_, recipe) = include_str!("../../docs/many.md")
         .split_once("## Will the fix work?")
         .unwrap();

@@ -510,7 +510,8 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
 
 async fn what_is_not_known_is_said_and_the_rest_is_shown(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (known, unknown) = (db.insert(Row::outbox()).await, Uuid::now_v7());
+    let known = db.insert(Row::outbox()).await;
+    let unknown = Uuid::now_v7();
     let shown = Whizbang::new(&db)
         .args(["message", "show", "-", "-o", "ids"])
         .stdin(format!("{unknown}\nnonsense\n{known}\n{known}\n"))
@@ -565,10 +566,8 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
 
 async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
     add_billing_service(&db).await;
-    let (ours, theirs) = (
-        db.insert(Row::outbox()).await,
-        db.insert(Row::outbox()).await,
-    );
+    let ours = db.insert(Row::outbox()).await;
+    let theirs = db.insert(Row::outbox()).await;
     let dead = db.insert(DeadLetter::outbox().source(theirs)).await;
     db.execute(&format!(
         "WITH moved AS (DELETE FROM wh_outbox WHERE message_id = '{theirs}' RETURNING *)
@@ -629,7 +628,8 @@ async fn odd_work_rows_are_shown(db: TestDatabase) {
 
 async fn a_lease_without_an_end_is_said_to_end_never(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (worker, gone) = (Worker::start(&db).await, Uuid::now_v7());
+    let worker = Worker::start(&db).await;
+    let gone = Uuid::now_v7();
     for (holder, steal) in [(gone, ""), (worker.instance(), " --steal")] {
         let id = db
             .insert(

@@ -51,7 +51,9 @@ fn is_name(text: &str, colon: bool) -> bool {
 #[track_caller]
 fn parse(text: &str) -> Metrics {
     assert!(text.ends_with('\n'), "{text}");
-    let (mut helped, mut typed, mut closed) = (BTreeSet::new(), BTreeMap::new(), BTreeSet::new());
+    let mut helped = BTreeSet::new();
+    let mut typed = BTreeMap::new();
+    let mut closed = BTreeSet::new();
     let mut current = String::new();
     let mut found = BTreeMap::new();
     for line in text.lines() {
@@ -88,7 +90,8 @@ fn parse(text: &str) -> Metrics {
             "{line}"
         );
         assert!(helped.contains(name) && typed.contains_key(name), "{line}");
-        let (mut labels, mut rest) = (Labels::new(), rest);
+        let mut labels = Labels::new();
+        let mut rest = rest;
         while !rest.starts_with('}') {
             let (key, value) = rest.split_once("=\"").unwrap_or_else(|| panic!("{line}"));
             assert!(is_name(key, false) && !key.starts_with("__"), "{line}");
@@ -392,10 +395,8 @@ fn rules_and_dashboard_name_only_existing_metrics() {
 
 #[tokio::test]
 async fn services_of_the_same_name_are_told_apart_by_their_database() {
-    let (one, other) = (
-        TestDatabase::new(Era::C).await,
-        TestDatabase::new(Era::C).await,
-    );
+    let one = TestDatabase::new(Era::C).await;
+    let other = TestDatabase::new(Era::C).await;
     let samples = |db: &TestDatabase| -> BTreeSet<String> {
         let text = Whizbang::new(db)
             .args(["metrics"])

@@ -30,7 +30,8 @@ impl Webhook {
             posts: Arc::default(),
             answers: Arc::default(),
         };
-        let (posts, answers) = (Arc::clone(&webhook.posts), Arc::clone(&webhook.answers));
+        let posts = Arc::clone(&webhook.posts);
+        let answers = Arc::clone(&webhook.answers);
         std::thread::spawn(move || {
             for mut stream in listener.incoming().flatten().map(BufReader::new) {
                 let headers: Vec<String> = stream
@@ -112,9 +113,8 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
         .args(["migrate", "grants", "--read-only", "--role", &role])
         .run();
     db.psql(&grants.stdout).expect_status(0);
-    let (webhook, reader) = (Webhook::start(), || {
-        Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url)
-    });
+    let webhook = Webhook::start();
+    let reader = || Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url);
     assert_eq!(webhook.check(reader()), (0, vec![]));
     add_dead_letters(&db, 2).await;
     let (_, posts) = webhook.run(reader(), "json", &["check", "dead-letters"]);
@@ -232,7 +232,8 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
 async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
     let db = TestDatabase::new(Era::EPlus).await;
     let folder = tempfile::tempdir().unwrap();
-    let (file, seen) = (folder.path().join("page.toml"), folder.path().join("seen"));
+    let file = folder.path().join("page.toml");
+    let seen = folder.path().join("seen");
     let step = format!(
         "[[step]]\nname = 'page'\nrun = ['dlq', 'list', '--fail-if-new', '{}']",
         seen.display()

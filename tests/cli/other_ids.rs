@@ -105,7 +105,8 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
 
 async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (stream, dead_stream) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let dead_stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
     db.insert(DeadLetter::outbox().stream(dead_stream)).await;
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;

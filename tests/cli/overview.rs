@@ -146,12 +146,10 @@ async fn overview_and_poison_list_agree_about_every_state(db: TestDatabase) {
 
 async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: TestDatabase) {
     let row = |stream: Uuid, age: &str| Row::outbox().stream(stream).at(age);
-    let (blocked, alone, late, coalescing) = (
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-        Uuid::now_v7(),
-    );
+    let blocked = Uuid::now_v7();
+    let alone = Uuid::now_v7();
+    let late = Uuid::now_v7();
+    let coalescing = Uuid::now_v7();
     let head = db.insert(row(blocked, "-3h").parked()).await;
     db.insert(row(blocked, "-2h").scheduled_in("1m")).await;
     db.insert(row(blocked, "-1h")).await;
@@ -192,7 +190,8 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
 }
 
 async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
-    let (stream, instance) = (Uuid::now_v7(), db.insert(Row::gone_instance()).await);
+    let stream = Uuid::now_v7();
+    let instance = db.insert(Row::gone_instance()).await;
     db.insert(
         Row::outbox()
             .stream(stream)
@@ -733,7 +732,8 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
     };
     screens.add_text("under way", screen());
     db.execute(&begin(id, "10m")).await;
-    let (screen, resume) = (screen(), format!("whizbang operation resume {id}"));
+    let screen = screen();
+    let resume = format!("whizbang operation resume {id}");
     assert!(
         screen.contains(&resume) && screen.contains("10m"),
         "{screen}"

@@ -145,7 +145,8 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
             expected[..3],
             "{order}"
         );
-        let (mut paged, mut after) = (Vec::new(), None::<String>);
+        let mut paged = Vec::new();
+        let mut after = None::<String>;
         while paged.len() < expected.len() {
             let mut args = vec!["list", "--sort", order, "--limit", "1", "-o", "json"];
             args.extend(after.iter().flat_map(|cursor| ["--after", cursor.as_str()]));
@@ -176,7 +177,8 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = |attempts: i32| table.row().attempts(attempts).failures(attempts).at("-1h");
-        let (odd, good) = (db.insert(row(30)).await, db.insert(row(20)).await);
+        let odd = db.insert(row(30)).await;
+        let good = db.insert(row(20)).await;
         let state = match (db.era(), table) {
             (Era::D | Era::E | Era::EPlus, WorkTable::Inbox) => "wh_inbox_state",
             _ => table.name(),
@@ -246,10 +248,8 @@ async fn an_at_most_once_occurrence_shows_however_its_keys_are_written(db: TestD
 
 async fn ages_use_the_server_clock(db: TestDatabase) {
     let row = |age: &str| Row::outbox().attempts(12).failed("boom").at(age);
-    let (old, new) = (
-        db.insert(row("-3h")).await.to_string(),
-        db.insert(row("-10m")).await.to_string(),
-    );
+    let old = db.insert(row("-3h")).await.to_string();
+    let new = db.insert(row("-10m")).await.to_string();
     for (flag, wanted) in [("--older-than", &old), ("--newer-than", &new)] {
         for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
             let run = |args: &[&str]| {
@@ -523,7 +523,8 @@ async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
 }
 
 async fn an_id_in_two_tables_is_two_rows_of_the_list(db: TestDatabase) {
-    let (id, stored) = (Uuid::now_v7(), time("-1h"));
+    let id = Uuid::now_v7();
+    let stored = time("-1h");
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         db.insert(table.row().id(id).attempts(10).at(&stored)).await;
     }
@@ -614,7 +615,8 @@ async fn the_histogram_groups_by_all_it_offers(db: TestDatabase) {
         (&report["summary"], &report["data"][0]["share"]),
         (&expected, &json!(0.6667))
     );
-    let (oldest, newest) = (&report["data"][0]["oldest"], &report["data"][0]["newest"]);
+    let oldest = &report["data"][0]["oldest"];
+    let newest = &report["data"][0]["newest"];
     assert!(oldest.as_str() < newest.as_str());
     let table = poison(&db, &["histogram", "--by", "attempts"]).stdout;
     assert!(

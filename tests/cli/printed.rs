@@ -155,7 +155,9 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
 #[test]
 fn every_printed_command_is_one_that_the_program_takes() {
     let id = "0198c9a4-0000-7000-8000-000000000001";
-    let (mut seen, mut mentioned, mut wrong) = (0, 0, Vec::new());
+    let mut seen = 0;
+    let mut mentioned = 0;
+    let mut wrong = Vec::new();
     let mut folders = vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("src")];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).unwrap() {

@@ -176,7 +176,8 @@ async fn a_marker_for_one_projection_is_no_purge(db: TestDatabase) {
 }
 
 async fn a_handled_event_needs_again(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     db.execute(&format!(
         "INSERT INTO wh_receptor_handled VALUES ('{event}')"
@@ -199,7 +200,8 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
 
 async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     // Its recovery began, and its row is gone. That usually means that it has run.
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let letter = DeadLetter::inbox().source(event).stream(stream).reason(5);
     let letter = db
@@ -229,8 +231,10 @@ async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
             .column("is_event", true)
             .metadata(json!({"sk": "price"}))
     };
-    let (first, second) = (db.insert(row()).await, db.insert(row()).await);
-    let (promote_second, promote_first) = (promote(&db, second), promote(&db, first));
+    let first = db.insert(row()).await;
+    let second = db.insert(row()).await;
+    let promote_second = promote(&db, second);
+    let promote_first = promote(&db, first);
 
     db.insert(keyed_event(stream, 1, "stock")).await;
     done(&db, &["undo", &promote_first]);
@@ -347,7 +351,8 @@ async fn an_item_without_its_events_body_is_refused(db: TestDatabase) {
 async fn lateness_is_judged_by_version(db: TestDatabase) {
     for (own_version, cursor_version, status) in [(2, 1, 0), (1, 2, 6)] {
         // The ids run against the versions.
-        let (stream, mut ids) = (Uuid::now_v7(), [Uuid::now_v7(), Uuid::now_v7()]);
+        let stream = Uuid::now_v7();
+        let mut ids = [Uuid::now_v7(), Uuid::now_v7()];
         if own_version < cursor_version {
             ids.reverse();
         }
@@ -388,10 +393,8 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
 
 async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     let stream = Uuid::now_v7();
-    let (first, second) = (
-        db.insert(Row::stored_event(stream, 1)).await,
-        db.insert(Row::stored_event(stream, 2)).await,
-    );
+    let first = db.insert(Row::stored_event(stream, 1)).await;
+    let second = db.insert(Row::stored_event(stream, 2)).await;
     let promoted = promote(
         &db,
         db.insert(Row::perspective_event().stream(stream).event(first))

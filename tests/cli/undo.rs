@@ -222,7 +222,8 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
             .dead_letter()
             .at("-1h")
             .column("operator_notes", "first\nsecond");
-        let (row, message) = (row.column("recovery_attempts", 2), Uuid::now_v7());
+        let row = row.column("recovery_attempts", 2);
+        let message = Uuid::now_v7();
         let letter = db.insert(row.source(message)).await;
         if table == WorkTable::Perspective {
             let stream: Uuid = db
@@ -594,7 +595,9 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let letter = db
         .insert(DeadLetter::outbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await;
-    let (row, letter, stream) = (row.to_string(), letter.to_string(), stream.to_string());
+    let row = row.to_string();
+    let letter = letter.to_string();
+    let stream = stream.to_string();
     let schedules = || {
         db.scalar::<i64>(
             "SELECT (SELECT count(*) FROM wh_outbox WHERE scheduled_for < now() + interval '4h')
@@ -744,11 +747,10 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
         killed += i32::from(Running::wait(running).status == -9);
-        let (waiting, recovered): (i64, i64) = (
-            db.scalar("SELECT count(*) FROM wh_outbox").await,
-            db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3)")
-                .await,
-        );
+        let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
+        let recovered: i64 = db
+            .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3)")
+            .await;
         assert_eq!(waiting, recovered, "each message is in one place");
     }
     assert!(killed > 0, "nothing was killed");
@@ -807,10 +809,8 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
 
 async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (one, other) = (
-        db.insert(Row::outbox()).await.to_string(),
-        db.insert(Row::outbox()).await.to_string(),
-    );
+    let one = db.insert(Row::outbox()).await.to_string();
+    let other = db.insert(Row::outbox()).await.to_string();
     let untouched = db.checksum_wh_tables().await;
     change(&db, &["park", &one, "--actor", "ada"]);
     let before = db.checksum_wh_tables().await;
@@ -946,10 +946,8 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
             .at("-1h")
             .reason(23)
     };
-    let (replayed, edited) = (
-        db.insert(event()).await.to_string(),
-        db.insert(event()).await.to_string(),
-    );
+    let replayed = db.insert(event()).await.to_string();
+    let edited = db.insert(event()).await.to_string();
     let stored = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(stored).at("-2h"))
         .await;
@@ -975,7 +973,9 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
 async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
     for (version, later) in [(1, true), (3, false)] {
-        let (stream, event, last) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
+        let stream = Uuid::now_v7();
+        let event = Uuid::now_v7();
+        let last = Uuid::now_v7();
         db.insert(Row::stored_event(stream, version).id(event))
             .await;
         db.insert(Row::stored_event(stream, version + 1).id(last))

@@ -15,7 +15,8 @@ async fn a_time_that_a_clock_change_skips_is_refused() {
     db.insert(DeadLetter::outbox()).await;
     // It is about noon in this zone, and its clocks went forward today at 02:00.
     let now = Utc::now();
-    let (offset, day) = (i64::from(now.hour()) - 12, now.ordinal0());
+    let offset = i64::from(now.hour()) - 12;
+    let day = now.ordinal0();
     let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
     for (time, status) in [
         ("today 02:30", 2),

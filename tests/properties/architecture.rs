@@ -271,9 +271,11 @@ const LOCKS: [&str; 3] = [
 /// of the service that changes rows.
 #[test]
 fn only_listed_statements_change_or_lock_rows_of_the_service() {
-    let (mut found, mut locks) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut locks = Vec::new();
     for (name, text) in statements() {
-        let (changes, locks_some) = (!changed_tables(&text).is_empty(), locks_rows(&text));
+        let changes = !changed_tables(&text).is_empty();
+        let locks_some = locks_rows(&text);
         if !changes && !locks_some && !calls_a_change(&text) {
             continue;
         }

@@ -359,7 +359,8 @@ async fn waits_again(db: &TestDatabase) -> bool {
 async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, dry_run: bool) {
     let (words, flags) = verb.words();
     let records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
-    let (tables, recorded) = (db.checksum_wh_tables().await, records().await);
+    let tables = db.checksum_wh_tables().await;
+    let recorded = records().await;
     let mut program =
         Whizbang::new(db)
             .args(words)

@@ -164,10 +164,8 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             ]
             .contains(&next),
         };
-        let (all, left) = (
-            listed.len() as u64,
-            listed.iter().filter(left).count() as u64,
-        );
+        let all = listed.len() as u64;
+        let left = listed.iter().filter(left).count() as u64;
         for count in [
             &["dlq", "groups"][..],
             &["dlq", "histogram"],

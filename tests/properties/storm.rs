@@ -82,7 +82,8 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     let messages = messages(&db, table).await;
     let end = Instant::now() + LENGTH;
     let operators = [(); 2].map(|()| {
-        let (db, messages) = (Arc::clone(&db), messages.clone());
+        let db = Arc::clone(&db);
+        let messages = messages.clone();
         tokio::task::spawn_blocking(move || operate(&db, &messages, end))
     });
     let done = work(&db, table, || {

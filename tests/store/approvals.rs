@@ -81,7 +81,8 @@ async fn two() -> (TestDatabase, Store, Store) {
         .await;
     let (role, url) = db.create_role().await;
     db.execute(&format!("ALTER ROLE {role} SUPERUSER")).await;
-    let (first, second) = (store(&db.url()), store(&url));
+    let first = store(&db.url());
+    let second = store(&url);
     (db, first, second)
 }
 

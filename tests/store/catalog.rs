@@ -118,7 +118,8 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
         )))
         .await
         .unwrap();
-    let (mut prepared, mut wrong) = (BTreeSet::new(), Vec::new());
+    let mut prepared = BTreeSet::new();
+    let mut wrong = Vec::new();
     for (query, table) in queries_on_tables() {
         if !query
             .needs

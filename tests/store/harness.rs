@@ -101,7 +101,8 @@ async fn a_change_shows_in_the_checksums(db: TestDatabase) {
 async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
-        let (good, bad) = (db.insert(table.row()).await, db.insert(table.row()).await);
+        let good = db.insert(table.row()).await;
+        let bad = db.insert(table.row()).await;
         if table == WorkTable::Perspective {
             // From era E on an item comes back only while its event is stored.
             let event = "SELECT event_id FROM wh_perspective_events ORDER BY event_id DESC LIMIT 1";
@@ -178,7 +179,8 @@ async fn era_a_has_no_dead_letters() {
 #[tokio::test]
 async fn a_dropped_database_is_gone() {
     let db = TestDatabase::empty().await;
-    let (name, keeper) = (db.name().to_owned(), TestDatabase::empty().await);
+    let name = db.name().to_owned();
+    let keeper = TestDatabase::empty().await;
     let _left_open = db.connect().await;
     drop(db);
     let sql = format!("SELECT EXISTS (SELECT FROM pg_database WHERE datname = '{name}')");

@@ -771,7 +771,8 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
             .await
     );
     assert_eq!(scene.order().await, [1, 3, 4, 2]);
-    let (moved, next) = (scene.rows[1], scene.rows[2]);
+    let moved = scene.rows[1];
+    let next = scene.rows[2];
     scene
         .db
         .execute(&format!(

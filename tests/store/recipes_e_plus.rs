@@ -235,11 +235,9 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
 async fn an_item_is_late_by_version() {
     let scene = Scene::new().await;
     // The ids run against the versions.
-    let (third, second, first) = (
-        scene.event(3).await,
-        scene.event(2).await,
-        scene.event(1).await,
-    );
+    let third = scene.event(3).await;
+    let second = scene.event(2).await;
+    let first = scene.event(1).await;
     for (perspective, applied) in [("P", third), ("Q", first)] {
         scene
             .db
@@ -529,10 +527,8 @@ async fn only_the_owner_of_an_active_partition_claims() {
 #[tokio::test]
 async fn an_expired_map_is_valid_while_its_members_are_alive() {
     let scene = Scene::new().await;
-    let (live, gone) = (
-        scene.worker.instance(),
-        scene.db.insert(Row::gone_instance()).await,
-    );
+    let live = scene.worker.instance();
+    let gone = scene.db.insert(Row::gone_instance()).await;
     let is_valid = async || {
         scene
             .db

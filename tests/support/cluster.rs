@@ -49,7 +49,8 @@ impl Cluster {
         let server = Server::start(&spec).unwrap();
         // The same port after a restart.
         spec.listen = Listen::SocketAndTcp(server.port());
-        let (lock, heartbeat) = (folder.path().join("lock"), folder.path().join("heartbeat"));
+        let lock = folder.path().join("lock");
+        let heartbeat = folder.path().join("heartbeat");
         let place = Place::Private(Private {
             server: Mutex::new(server),
             spec,

@@ -179,16 +179,12 @@ impl Whizbang {
             .stdout(stdout)
             .stderr(Stdio::piped());
         let mut child = command.spawn().unwrap();
-        let (mut stdin, text) = (
-            child.stdin.take().unwrap(),
-            self.stdin.clone().unwrap_or_default(),
-        );
+        let mut stdin = child.stdin.take().unwrap();
+        let text = self.stdin.clone().unwrap_or_default();
         // A program that does not read its input closes the pipe early.
         thread::spawn(move || drop(stdin.write_all(&text)));
-        let (stdout, stderr) = (
-            child.stdout.take().map(collect),
-            child.stderr.take().map(collect),
-        );
+        let stdout = child.stdout.take().map(collect);
+        let stderr = child.stderr.take().map(collect);
         Running {
             child,
             args: self.quoted_args(),

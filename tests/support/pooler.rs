@@ -37,8 +37,10 @@ impl Pooler {
             .unwrap()
             .port();
         let server = Url::parse(&db.operator_tcp_url()).unwrap();
-        let (host, server_port) = (server.host_str().unwrap(), server.port().unwrap_or(5432));
-        let (user, password) = (server.username(), server.password().unwrap_or_default());
+        let host = server.host_str().unwrap();
+        let server_port = server.port().unwrap_or(5432);
+        let user = server.username();
+        let password = server.password().unwrap_or_default();
         let path = folder.path().display();
         let settings = format!(
             "[databases]\n* = host={host} port={server_port} user={user} password={password}\n\n\

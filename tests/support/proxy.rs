@@ -176,13 +176,16 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
         .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
     let talk = Arc::new(Mutex::new(ConnectionState::default()));
-    let (client_too, server_too) = (client.try_clone().unwrap(), server.try_clone().unwrap());
-    let (state_too, talk_too) = (Arc::clone(state), Arc::clone(&talk));
+    let client_too = client.try_clone().unwrap();
+    let server_too = server.try_clone().unwrap();
+    let state_too = Arc::clone(state);
+    let talk_too = Arc::clone(&talk);
     thread::spawn(move || {
         forward(client, server, &state_too, |state, bytes| {
             let mut talk = talk_too.lock().unwrap();
             if state.lose_commit && bytes.windows(7).any(|window| window == b"COMMIT\0") {
-                (state.lose_commit, talk.answer_is_lost) = (false, true);
+                state.lose_commit = false;
+                talk.answer_is_lost = true;
             }
             talk.client_spoke = talk.startup.over;
             if talk.startup.over
@@ -224,7 +227,8 @@ fn forward(
             thread::sleep(Duration::from_millis(2));
         }
         let wait_for_enter = note(&mut state.lock().unwrap(), &buffer[..length]);
-        let (mut answer, mut ready) = (&buffer[..length], &[][..]);
+        let mut answer = &buffer[..length];
+        let mut ready = &[][..];
         if state.lock().unwrap().ready_late
             && answer.len() > READY
             && answer[length - READY] == b'Z'

@@ -26,7 +26,8 @@ pub fn redact(text: &str) -> String {
         };
         if let Some((length, name)) = found {
             result.push_str(&name);
-            (rest, word_before) = (&rest[length..], true);
+            rest = &rest[length..];
+            word_before = true;
         } else {
             result.push(next);
             word_before = next.is_alphanumeric() || next == '_' || (next == '.' && word_before);

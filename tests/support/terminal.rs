@@ -129,7 +129,8 @@ impl Terminal {
             .emulator
             .screen_mut()
             .set_size(rows, columns);
-        let (rows, columns) = (rows.to_string(), columns.to_string());
+        let rows = rows.to_string();
+        let columns = columns.to_string();
         let mut stty = Command::new("stty");
         stty.arg("-F")
             .arg(&self.name)

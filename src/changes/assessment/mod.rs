@@ -183,7 +183,8 @@ impl Assessment {
             ..Self::default()
         };
         progress.begin(count);
-        let (begun, mut from) = (Clock::now(), i32::MIN);
+        let begun = Clock::now();
+        let mut from = i32::MIN;
         while begun.elapsed() <= TIME_LIMIT {
             let (claim, next) = bulk::page(tx, from, PORTION).await?;
             if claim.ids.is_empty() {
@@ -278,7 +279,8 @@ impl Assessment {
 
     /// Groups named items by type and error, like the members of a plan.
     fn count_subjects(&mut self) {
-        let (mut types, mut signatures) = (BTreeMap::new(), BTreeMap::new());
+        let mut types = BTreeMap::new();
+        let mut signatures = BTreeMap::new();
         for subject in self.subjects.values() {
             *types.entry(subject.name.clone()).or_default() += 1;
             if let Some((signature, error)) = subject.signature() {

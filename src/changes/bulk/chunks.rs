@@ -133,7 +133,8 @@ impl Chunks<'_> {
         on_locked: OnLocked,
         warnings: &mut Warnings,
     ) -> Result<Option<Chunk>> {
-        let (overrides, mut found) = (self.verb.overrides(), Warnings::default());
+        let overrides = self.verb.overrides();
+        let mut found = Warnings::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
             let terms = Terms {
                 overrides: &overrides,
@@ -167,13 +168,17 @@ async fn do_chunks(
     mut tally: Tally,
     second: &SecondConnection,
 ) -> Result<Ended> {
-    let (request, mut warnings) = (chunks.request, Warnings::default());
+    let request = chunks.request;
+    let mut warnings = Warnings::default();
     let operation = request.operation_id;
-    let (mut from, mut tries, mut moved) = (i32::MIN, 0, false);
+    let mut from = i32::MIN;
+    let mut tries = 0;
+    let mut moved = false;
     let mut pacer = Pacer::new(pace, request, context.is_takeover());
     let all = tally.pending;
     let progress = context.console.progress(request.action.name(), Some(all));
-    let (mut stopped, mut on_locked) = (None, OnLocked::Defer);
+    let mut stopped = None;
+    let mut on_locked = OnLocked::Defer;
     while tally.pending > 0 {
         let (size, below) = match pacer.next(context, chunks.size, tally).await? {
             Ok(next) => next,
@@ -195,7 +200,9 @@ async fn do_chunks(
                 from = done.next;
                 if let Some(now) = done.tally {
                     pacer.advance(tally.pending.saturating_sub(now.pending));
-                    (tally, tries, moved) = (now, 0, true);
+                    tally = now;
+                    tries = 0;
+                    moved = true;
                 }
             }
             // Start over, because rows that were locked may be free now.

@@ -324,7 +324,8 @@ impl Pacer {
             .read_bare(async |tx| bulk::operation(tx, operation).await)
             .await?;
         let expected = found.as_ref().map_or(0.0, Operation::expected_refusals);
-        let (not_done, matched) = (tally.skipped + tally.failed, tally.matched());
+        let not_done = tally.skipped + tally.failed;
+        let matched = tally.matched();
         let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
         let allowed = expected + matched as f64 * f64::from(most) / 100.0;
         Ok((not_done as f64 > allowed).then(|| {

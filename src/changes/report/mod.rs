@@ -196,7 +196,8 @@ impl<'a> ItemReport<'a> {
             overrides,
             warn,
         } = *self;
-        let (is_preview, changed) = (stage == Stage::Preview, settled.tally());
+        let is_preview = stage == Stage::Preview;
+        let changed = settled.tally();
         let settled = &as_reported(settled);
         let touched =
             |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
@@ -312,16 +313,17 @@ pub(super) fn report_run(
         .filter(|ended| ended.result != ItemResult::Done.name())
         .cloned()
         .collect();
-    let written = match for_people {
-        true => Ok(()),
-        false => emit_ended(
+    let written = if for_people {
+        Ok(())
+    } else {
+        emit_ended(
             context,
             operation,
             action.name(),
             ended,
             tally,
             Some(warnings),
-        ),
+        )
     };
     // Machine formats have the warnings in the summary.
     if context.console.layout().is_for_people() {

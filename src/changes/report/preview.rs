@@ -35,9 +35,10 @@ impl Preview<'_> {
             ..
         } = self.assessment;
         let layout = context.console.layout();
-        let one_by_one = match is_for_people(layout) {
-            true => lists_items(self.assessment, layout.wide),
-            false => self.named && items.len() as u64 == *members,
+        let one_by_one = if is_for_people(layout) {
+            lists_items(self.assessment, layout.wide)
+        } else {
+            self.named && items.len() as u64 == *members
         };
         if self.kept.is_none() && one_by_one {
             self.print_items(context)?;

@@ -50,14 +50,13 @@ impl Change<'_> {
 
     /// With `--yes` nothing is shown, except for a warning that names the service in production.
     pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
-        let service = match self.production {
-            true => {
-                context
-                    .store
-                    .read(async |tx| Ok(tx.capabilities().service.clone()))
-                    .await?
-            }
-            false => String::new(),
+        let service = if self.production {
+            context
+                .store
+                .read(async |tx| Ok(tx.capabilities().service.clone()))
+                .await?
+        } else {
+            String::new()
         };
         Ok(Proposal {
             service,
@@ -79,7 +78,8 @@ impl Change<'_> {
             asked: self.applies_now && ids.len() == 1,
         };
         let assess = async |tx: &mut ReadTx<'_>| {
-            let (malformed, expected) = (&self.chosen.malformed, self.flags.expect);
+            let malformed = &self.chosen.malformed;
+            let expected = self.flags.expect;
             let assessment =
                 Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
             Ok(Proposal {
@@ -93,11 +93,9 @@ impl Change<'_> {
     }
 
     async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
-        let (overrides, trial, progress) = (
-            self.verb.overrides(),
-            Trial::default(),
-            self.progress(context),
-        );
+        let overrides = self.verb.overrides();
+        let trial = Trial::default();
+        let progress = self.progress(context);
         let mut shown = BTreeSet::new();
         let assess = async |tx: &mut AuditedTx<'_>| {
             let count = self.select_expected(tx).await?;
@@ -132,7 +130,8 @@ impl Change<'_> {
 
     /// Prompts if necessary, and notes what a yes grants and what it leaves out.
     pub(super) fn ask(&self, context: &mut Context<'_>, proposal: &Proposal) -> Result<Consent> {
-        let (action, assessment) = (self.action(), proposal.assessment.as_ref());
+        let action = self.action();
+        let assessment = proposal.assessment.as_ref();
         let question = Question {
             action,
             service: &proposal.service,

@@ -131,7 +131,8 @@ impl Change<'_> {
             expected,
             left_out: &consent.left_out,
         };
-        let (mut ordinals, mut outcomes): (Vec<i32>, Vec<Outcome>) = (Vec::new(), Vec::new());
+        let mut ordinals: Vec<i32> = Vec::new();
+        let mut outcomes: Vec<Outcome> = Vec::new();
         for claim in claims {
             outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
             ordinals.extend(claim.ordinals);

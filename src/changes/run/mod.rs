@@ -249,12 +249,12 @@ impl<'a> Change<'a> {
     }
 
     fn require_canary_choice(&self, count: u64) -> Result<()> {
-        match self.production && self.applies_now {
-            true => self
-                .bulk
+        if self.production && self.applies_now {
+            self.bulk
                 .pace
-                .require_canary_choice(self.action(), &self.pace, count),
-            false => Ok(()),
+                .require_canary_choice(self.action(), &self.pace, count)
+        } else {
+            Ok(())
         }
     }
 
@@ -323,7 +323,8 @@ impl<'a> Change<'a> {
             .filter(|&expected| expected > 0)
             .map(|_| "--expect");
         warn_of_unused(context.console, unused, "on an empty list of ids");
-        let (nothing, overrides) = (self.settled(Vec::new()), self.verb.overrides());
+        let nothing = self.settled(Vec::new());
+        let overrides = self.verb.overrides();
         let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
         let conclusion = ItemReport {
             overrides: &overrides,

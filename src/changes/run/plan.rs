@@ -155,7 +155,8 @@ impl Change<'_> {
         consent: Option<&Consent>,
     ) -> Result<Conclusion> {
         context.adopt_server_clock();
-        let (request, by) = (&self.request, bulk::by(&self.request));
+        let request = &self.request;
+        let by = bulk::by(&self.request);
         if plan.members == 0 {
             let consent = Consent {
                 overrides: self.verb.overrides(),

@@ -19,7 +19,8 @@ use crate::store::{AuditedTx, Begun, Mode, Next};
 
 impl Change<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let (dry_run, overrides) = (self.flags.dry_run, self.verb.overrides());
+        let dry_run = self.flags.dry_run;
+        let overrides = self.verb.overrides();
         let trial = if dry_run && !context.is_requester() {
             self.try_out(context).await?
         } else {
@@ -43,9 +44,10 @@ impl Change<'_> {
         let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
         let kept = self.bulk.plan_only && assessment.members > 0;
         if kept && self.bulk.reserve {
-            match awaits {
-                true => context.console.note(RESERVED_LATER),
-                false => bulk::reserve(context, &self.request).await?,
+            if awaits {
+                context.console.note(RESERVED_LATER)
+            } else {
+                bulk::reserve(context, &self.request).await?
             }
         }
         let preview = Preview {
@@ -73,12 +75,13 @@ impl Change<'_> {
 
     fn print_how_to_apply(&self, context: &mut Context<'_>, awaits: bool) {
         let operation = self.request.operation_id;
-        let next = match awaits {
-            true => format!(
+        let next = if awaits {
+            format!(
                 "Someone with a different database role must approve it: {}",
                 command!("operation approve {operation}")
-            ),
-            false => format!("Apply it with {}", command!("operation apply {operation}")),
+            )
+        } else {
+            format!("Apply it with {}", command!("operation apply {operation}"))
         };
         context
             .console
@@ -176,7 +179,8 @@ impl Change<'_> {
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
-        let (action, overrides) = (self.action(), &self.verb.overrides());
+        let action = self.action();
+        let overrides = &self.verb.overrides();
         let preview = Preview {
             action,
             assessment: &assessment,

@@ -77,11 +77,9 @@ impl Change<'_> {
         &self,
         context: &mut Context<'_>,
     ) -> Result<(Proposal, Vec<Member>)> {
-        let (overrides, trial, progress) = (
-            self.verb.overrides(),
-            Trial::default(),
-            self.progress(context),
-        );
+        let overrides = self.verb.overrides();
+        let trial = Trial::default();
+        let progress = self.progress(context);
         let assess = async |tx: &mut ReadTx<'_>| {
             let members = &self.chosen.members;
             let claims = matches(tx, members, self.action()).await?;

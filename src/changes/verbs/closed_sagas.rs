@@ -48,11 +48,11 @@ impl ClosedSagas {
         if letters.is_empty() {
             return Ok(());
         }
-        let definitions = match self.included {
-            true => self.definitions.shown(),
-            false => self
-                .definitions
-                .known("which sagas have ended (their messages must not run again)")?,
+        let definitions = if self.included {
+            self.definitions.shown()
+        } else {
+            self.definitions
+                .known("which sagas have ended (their messages must not run again)")?
         };
         let sought = Sought {
             configured: &definitions.value,

@@ -184,7 +184,8 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
     let candidates: Vec<String> = open
         .iter()
         .map(|letter| {
-            let (table, status) = (table_name(&letter.source_table), letter.recovery_status);
+            let table = table_name(&letter.source_table);
+            let status = letter.recovery_status;
             format!("{} ({table}, {status})", letter.dead_letter_id)
         })
         .collect();

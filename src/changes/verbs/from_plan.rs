@@ -39,11 +39,10 @@ pub async fn from_plan(
     let plan = &request.parameters;
     // The notes on the dead letters name the current actor and reason, not the planner's.
     let author = Author::of(context, request.action, flags)?;
-    let (guard, handover) = (
-        DispositionGuard::recorded(plan),
-        Handover::recorded(plan, &context.settings),
-    );
-    let (retention, rerun) = (RetentionFlag::recorded(plan), RerunGuard::recorded(plan));
+    let guard = DispositionGuard::recorded(plan);
+    let handover = Handover::recorded(plan, &context.settings);
+    let retention = RetentionFlag::recorded(plan);
+    let rerun = RerunGuard::recorded(plan);
     Ok(match request.action {
         Action::Promote => Box::new(Promoting::new(
             author,

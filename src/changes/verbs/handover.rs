@@ -316,7 +316,8 @@ fn consequences(
     attempts: RecoveryAttempts,
 ) -> Vec<String> {
     let letter = &found.letter;
-    let (id, reason) = (letter.dead_letter_id, letter.failure_reason);
+    let id = letter.dead_letter_id;
+    let reason = letter.failure_reason;
     let by_service = only_by_service(rules, letter);
     let attempts = match attempts {
         RecoveryAttempts::Reset => 0,

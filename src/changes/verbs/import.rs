@@ -236,7 +236,8 @@ impl Verb for Importing {
             let arrivals: Vec<&Arrival> = of_portion
                 .filter_map(|(_, item)| item.facts.as_ref())
                 .collect();
-            let (hold, entry) = (!self.as_they_were, self.author.entry());
+            let hold = !self.as_they_were;
+            let entry = self.author.entry();
             came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }
         let outcome = |item: &Planned<Arrival>| {

@@ -133,12 +133,13 @@ fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     let mut file = match name {
         "-" => temporary_copy(console.stdin()),
         // A pipe can be read only once, but an import reads twice.
-        name => {
-            File::open(name).and_then(|mut file| match file.metadata()?.file_type().is_file() {
-                true => Ok(file),
-                false => temporary_copy(&mut file),
-            })
-        }
+        name => File::open(name).and_then(|mut file| {
+            if file.metadata()?.file_type().is_file() {
+                Ok(file)
+            } else {
+                temporary_copy(&mut file)
+            }
+        }),
     }
     .map_err(failure)?;
     let mut head = Vec::new();
@@ -170,7 +171,8 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     let mut file = options.open(&path)?;
     fs::remove_file(&path)?;
     // Input without line ends must not fill the disk. UTF-16 takes twice the space.
-    let (mut chunk, mut line_bytes) = (vec![0; BUFFER_BYTES], 0);
+    let mut chunk = vec![0; BUFFER_BYTES];
+    let mut line_bytes = 0;
     while line_bytes <= 2 * MESSAGE_BYTES {
         let read = match source.read(&mut chunk) {
             Ok(0) => return file.rewind().map(|()| file),
@@ -212,8 +214,10 @@ impl ImportFile {
         progress: &Progress,
     ) -> Result<(Self, Vec<Uuid>)> {
         let name = display_name(name);
-        let (mut ids, mut places, mut wrong, mut content) =
-            (Vec::new(), Vec::new(), BadLines::default(), Sha256::new());
+        let mut ids = Vec::new();
+        let mut places = Vec::new();
+        let mut wrong = BadLines::default();
+        let mut content = Sha256::new();
         let mut yielded_at = 0;
         let source = HashingReader {
             file: &file,
@@ -238,7 +242,8 @@ impl ImportFile {
             Some(_) => records.next_record()?,
             None => records.next_line()?,
         } {
-            let (line, (start, length)) = (records.line(), records.bytes());
+            let line = records.line();
+            let (start, length) = records.bytes();
             let json = match &columns {
                 Some(columns) => columns
                     .json(records.record())
@@ -341,12 +346,15 @@ impl ImportFile {
 
     /// Splits the ids into batches whose lines fit in memory together.
     pub(super) fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
-        let (mut portions, mut from, mut bytes) = (Vec::new(), 0, 0);
+        let mut portions = Vec::new();
+        let mut from = 0;
+        let mut bytes = 0;
         for (position, id) in ids.iter().enumerate() {
             bytes += self.place(*id).map_or(0, |place| place.length);
             if bytes >= BATCH_BYTES || position + 1 == ids.len() {
                 portions.push(&ids[from..=position]);
-                (from, bytes) = (position + 1, 0);
+                from = position + 1;
+                bytes = 0;
             }
         }
         portions

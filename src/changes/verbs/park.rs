@@ -118,7 +118,8 @@ impl Verb for Parking {
         let until = self.until();
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
         self.lines.look(tx, &planned).await?;
-        let (retention, now) = (retention::of(tx, &planned).await?, tx.now());
+        let retention = retention::of(tx, &planned).await?;
+        let now = tx.now();
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;

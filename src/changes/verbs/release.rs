@@ -135,7 +135,8 @@ impl Verb for Releasing {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        let (mut changed, mut notified) = (BTreeSet::new(), BTreeMap::new());
+        let mut changed = BTreeSet::new();
+        let mut notified = BTreeMap::new();
         let now = tx.now();
         let given = |row: &WorkRow| {
             let mut given = json!({"instance_id": null, "lease_expiry": null});

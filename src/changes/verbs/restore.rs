@@ -82,7 +82,8 @@ impl Verb for Restoring {
 }
 
 fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
-    let (mut objections, mut warnings) = (Vec::new(), Vec::new());
+    let mut objections = Vec::new();
+    let mut warnings = Vec::new();
     if purged.there {
         objections.push(Objection::new(
             "present",

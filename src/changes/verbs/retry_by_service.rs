@@ -112,7 +112,8 @@ impl Verb for Retrying {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
-        let (decision, disposition) = (Decision::Recover, Disposition::RETRY_NOW);
+        let decision = Decision::Recover;
+        let disposition = Disposition::RETRY_NOW;
         let outcomes = disposition::decide(tx, items, decision, disposition, &self.author, |_| {
             self.at.at()
         })

@@ -129,7 +129,8 @@ pub async fn locate(
     guards: &Guards,
 ) -> Result<Vec<Planned<WorkRow>>> {
     let mut found = by_id(tx, ids, guards).await?;
-    let (live, now) = (BTreeSet::new(), tx.now());
+    let live = BTreeSet::new();
+    let now = tx.now();
     Ok(ids
         .iter()
         .map(|&id| planned(id, found.remove(&id).unwrap_or_default(), &live, now))
@@ -414,7 +415,9 @@ pub async fn reschedule(
     renewals: &Renewals,
     schedule: impl Fn(&WorkRow) -> Option<Instant>,
 ) -> Result<Vec<Outcome>> {
-    let (now, mut changed, mut notified) = (tx.now(), BTreeSet::new(), BTreeMap::new());
+    let now = tx.now();
+    let mut changed = BTreeSet::new();
+    let mut notified = BTreeMap::new();
     let given = |row: &WorkRow| {
         let mut given =
             json!({"scheduled_for": schedule(row), "instance_id": null, "lease_expiry": null});

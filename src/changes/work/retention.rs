@@ -34,9 +34,10 @@ overrides! {
 ///
 /// A setting that is not a valid duration is a configuration error (78).
 pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Duration> {
-    match rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
-        true => service_settings::stuck_inbox_retention(tx).await,
-        false => Ok(Duration::MAX),
+    if rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
+        service_settings::stuck_inbox_retention(tx).await
+    } else {
+        Ok(Duration::MAX)
     }
 }
 

@@ -23,7 +23,8 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let Some((head, records)) = audit::end(tx, TAIL).await? else {
         return Ok(broken("the head of the audit chain is missing".to_owned()));
     };
-    let (before, end) = ((head.sequence - i64::from(TAIL)).max(0), head.sequence);
+    let before = (head.sequence - i64::from(TAIL)).max(0);
+    let end = head.sequence;
     if head.last.unwrap_or(0) > end {
         return Ok(broken_at(end + 1, Break::Head));
     }

@@ -17,11 +17,9 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let states = cache.states(tx).await?;
     let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
-    let (waiting, retrying, scheduled) = (
-        of(WorkState::Waiting),
-        of(WorkState::Retrying),
-        of(WorkState::Scheduled),
-    );
+    let waiting = of(WorkState::Waiting);
+    let retrying = of(WorkState::Retrying);
+    let scheduled = of(WorkState::Scheduled);
     let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
     let need = format!("{backlog} messages are waiting");

@@ -31,7 +31,8 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let circumstances = cache.circumstances(tx).await?.clone();
     let found = cache.streams(tx).await?;
-    let (survey, streams) = (found.survey(), found.survey().streams);
+    let survey = found.survey();
+    let streams = found.survey().streams;
     let value = if survey.partial || streams.more {
         Value::at_least
     } else {

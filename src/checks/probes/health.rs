@@ -43,7 +43,8 @@ fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Statem
 }
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Result<Reading> {
-    let (named, extent) = (cache.options.named, extent(&cache.options));
+    let named = cache.options.named;
+    let extent = extent(&cache.options);
     let around = match cache.circumstances(tx).await {
         // The `instances` check already reports this error.
         Err(_) if !named => return Ok(Reading::nothing()),
@@ -61,7 +62,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Res
     Ok(match topic.diagnose(&symptoms, around) {
         Some(problem) => Reading::of_problem([Value::count(problem.count)], problem),
         None if symptoms.partial => {
-            let (all_clear, name) = (topic.all_clear(), topic.name());
+            let all_clear = topic.all_clear();
+            let name = topic.name();
             let message = format!("{all_clear} in the rows searched (`check {name}` searches all)");
             Reading::new([Value::count(0)], message, format!("check {name}"))
         }

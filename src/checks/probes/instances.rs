@@ -27,7 +27,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             .count()
     };
     let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
-    let (live, gone) = (count(true), count(false));
+    let live = count(true);
+    let gone = count(false);
     // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a recent heartbeat.
     if tx.capabilities().standby && gone > 0 {
         let values = [Value::at_least(live), Value::Unknown, Value::count(0)];

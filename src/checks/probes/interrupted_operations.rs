@@ -19,13 +19,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let values = [Value::count(count)];
     let Some(last) = found.first() else {
         // There are usually none, so only say so if this check was requested by name.
-        return Ok(match cache.options.named {
-            true => Reading::new(
+        return Ok(if cache.options.named {
+            Reading::new(
                 values,
                 "no interrupted operations".to_owned(),
                 "operation list",
-            ),
-            false => Reading::nothing(),
+            )
+        } else {
+            Reading::nothing()
         });
     };
     let left = counted(last.pending, "message remaining", "messages remaining");

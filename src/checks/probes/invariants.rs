@@ -33,7 +33,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     };
     let last = |one: &Invariant| checks.iter().find(|check| check.invariant == one.name);
     let known = |check: &LastCheck| check.verdict != Verdict::Unknown.name();
-    let (mut never, mut unknown, mut critical_unknown, mut oldest) = (0, 0, false, None);
+    let mut never = 0;
+    let mut unknown = 0;
+    let mut critical_unknown = false;
+    let mut oldest = None;
     for one in cache.invariants()?.iter().filter(applies) {
         let check = last(one);
         never += i64::from(check.is_none());

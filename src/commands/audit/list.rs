@@ -234,9 +234,12 @@ fn details(row: &Operation) -> Vec<String> {
         .as_str()
         .filter(|_| row.action == Action::Undo.name());
     let undoes = undoes.map(|operation| format!("undoes {operation}"));
-    let undone = row.undone.map(|undone| match undone >= row.done {
-        true => "later undone".to_owned(),
-        false => format!("{undone} of {} later undone", row.done),
+    let undone = row.undone.map(|undone| {
+        if undone >= row.done {
+            "later undone".to_owned()
+        } else {
+            format!("{undone} of {} later undone", row.done)
+        }
     });
     let repair = row.parameters["repair"]
         .as_str()

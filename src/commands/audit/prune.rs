@@ -250,7 +250,8 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             .find(|(operation, ..)| *operation == part.operation_id)
         {
             Some((_, images, kept, why)) => {
-                (*images, *kept) = (*images + part.images, *kept + part.kept);
+                *images = *images + part.images;
+                *kept = *kept + part.kept;
                 *why = why.or(refused);
             }
             None => sums.push((part.operation_id, part.images, part.kept, refused)),

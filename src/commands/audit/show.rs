@@ -120,7 +120,8 @@ impl Show {
                     ));
                 }
                 if let Some(pruned) = pruned {
-                    let (id, images) = (operation.operation_id, pruned.images);
+                    let id = operation.operation_id;
+let images = pruned.images;
                     more.push(format!(
                         "{id}: the saved rows of {} were {pruned}",
                         counted(images, "item", "items")
@@ -151,7 +152,8 @@ impl Show {
         } else {
             self.items.into()
         };
-        let (limit, raw) = (self.limit, self.raw);
+        let limit = self.limit;
+        let raw = self.raw;
         context
             .store
             .read_bare(async |tx| {
@@ -162,9 +164,10 @@ impl Show {
                     let items =
                         audit::items(tx, operation.operation_id, items, raw, &self.results).await?;
                     let pruned = retention::pruned(tx, operation.operation_id).await?;
-                    let approval = match tx.capabilities().approvals {
-                        true => bulk::operation(tx, operation.operation_id).await?,
-                        false => None,
+                    let approval = if tx.capabilities().approvals {
+                        bulk::operation(tx, operation.operation_id).await?
+                    } else {
+                        None
                     };
                     let approval = approval
                         .and_then(|operation| approver::approval_status(&operation, tx.now()));

@@ -98,7 +98,8 @@ impl AckRequest {
             "state": finding.state.word(),
             "numbers": numbers(&finding.measured),
         });
-        let (state, message) = (finding.state.name(), &finding.message);
+        let state = finding.state.name();
+        let message = &finding.message;
         let message = format!("{state}, silenced until {until} unless it gets worse: {message}");
         let item = Outcome {
             after: parameters.clone(),

@@ -228,12 +228,15 @@ fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
 fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
     let label = |one: &Measured| format!("{}{}", origin(finding, several, '/'), one.label);
     // Performance data cannot say "at least", and a graph would show the size of the part as the count.
-    let known = |one: &Measured| match finding.partial {
-        true => Measured {
-            value: Value::Unknown,
-            ..one.clone()
-        },
-        false => one.clone(),
+    let known = |one: &Measured| {
+        if finding.partial {
+            Measured {
+                value: Value::Unknown,
+                ..one.clone()
+            }
+        } else {
+            one.clone()
+        }
     };
     finding
         .measured
@@ -288,7 +291,9 @@ fn describe(finding: &Finding, several: bool) -> String {
             plain(&by.reason)
         )
     });
-    let (name, state, message) = (finding.name, finding.state.name(), plain(&finding.message));
+    let name = finding.name;
+    let state = finding.state.name();
+    let message = plain(&finding.message);
     format!(
         "{service}{name} {state}: {message}{}",
         acknowledged.unwrap_or_default()

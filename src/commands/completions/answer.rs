@@ -86,7 +86,8 @@ fn line(shell: &str, candidate: &CompletionCandidate) -> String {
 
 /// Removes shell quoting from a word.
 fn unquoted(word: &str) -> String {
-    let (mut plain, mut quote) = (String::new(), None);
+    let mut plain = String::new();
+    let mut quote = None;
     let mut characters = word.chars();
     while let Some(c) = characters.next() {
         match (c, quote) {
@@ -108,12 +109,13 @@ const CONNECTION: [&str; 3] = ["--database-url", "--profile", "--schema"];
 fn leave_out_connection(words: &mut Vec<OsString>) {
     let mut at = 0;
     while at + 2 < words.len() {
-        match words[at]
+        if words[at]
             .to_str()
             .is_some_and(|word| CONNECTION.contains(&word))
         {
-            true => drop(words.drain(at..at + 2)),
-            false => at += 1,
+            drop(words.drain(at..at + 2))
+        } else {
+            at += 1
         }
     }
 }

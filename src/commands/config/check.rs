@@ -22,7 +22,8 @@ impl Check {
                 .filter(|finding| finding.severity == severity)
                 .count()
         };
-        let (warnings, problems) = (count(Severity::Warning), count(Severity::Error));
+        let warnings = count(Severity::Warning);
+        let problems = count(Severity::Error);
         let mut summary = Summary::new();
         summary.insert("warnings".to_owned(), json!(warnings));
         summary.insert("problems".to_owned(), json!(problems));

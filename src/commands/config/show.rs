@@ -25,7 +25,8 @@ impl Show {
             .width
             .filter(|_| layout.is_for_people() && !self.origin);
         // Never truncate values, because people copy them.
-        (layout.wide, layout.width) = (true, None);
+        layout.wide = true;
+        layout.width = None;
         if !self.origin
             && !globals.output.wide
             && layout.columns.is_none()

@@ -35,7 +35,8 @@ impl Campaigns {
                 ))
             })
             .await?;
-        let (mut rows, mut without) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut without = Vec::new();
         let mut held = false;
         for (service, releases, cohorts) in found {
             let Some(cohorts) = cohorts else {

@@ -51,7 +51,8 @@ impl Diff {
         let left = find(context, self.left).await?;
         left.mark_seen(&mut seen);
         let mut notes = Vec::from_iter(ambiguity_note(&left, self.left));
-        let (left_name, mut left_document) = (name(&left), document(&left)?);
+        let left_name = name(&left);
+        let mut left_document = document(&left)?;
         let (right_name, right_document) = match self.right {
             Some(id) => {
                 let right = find(context, id).await?;
@@ -66,8 +67,10 @@ impl Diff {
                 event(context, &left.incarnation).await?
             }
         };
-        let (left, right) = (Value::Object(left_document), Value::Object(right_document));
-        let (left_shown, right_shown) = (payload.shown(&left), payload.shown(&right));
+        let left = Value::Object(left_document);
+        let right = Value::Object(right_document);
+        let left_shown = payload.shown(&left);
+        let right_shown = payload.shown(&right);
         let found = differences(
             Side {
                 value: &left,

@@ -138,7 +138,8 @@ impl listing::List for DueLetters {
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        let (now, rules) = (tx.now(), tx.capabilities().recovery());
+        let now = tx.now();
+        let rules = tx.capabilities().recovery();
         self.scan_notes.insert(scan_note(rules));
         if after.is_none() && instances::live(tx).await?.is_empty() {
             self.without_instance

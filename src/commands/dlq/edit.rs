@@ -86,7 +86,8 @@ impl Edit {
             reset_observations: true,
             ..self.options
         };
-        let (replay, id) = (Replaying::new(options, &context.settings)?, self.id);
+        let replay = Replaying::new(options, &context.settings)?;
+        let id = self.id;
         let look = async |tx: &mut ReadTx<'_>| {
             let mut planned = replay.plan(tx, &[id]).await?;
             object_to_uneditable(&mut planned, tx.capabilities().recovery());
@@ -134,8 +135,8 @@ impl Edit {
                 .because(error)
             })?;
             let after = in_envelope(&before, self.new_body(context, &old, draft)?)?;
-            let (before_shown, after_shown) =
-                (redacted(&before, &redactor), redacted(&after, &redactor));
+            let before_shown = redacted(&before, &redactor);
+            let after_shown = redacted(&after, &redactor);
             let found = differences(
                 Side {
                     value: &before,
@@ -154,9 +155,10 @@ impl Edit {
                 return Ok(Previewed::SKIPPED.into());
             }
             for difference in &found {
-                context.console.note(&match shows_values {
-                    true => describe(difference),
-                    false => format!("{} would change", escape_terminal(&place(difference))),
+                context.console.note(&if shows_values {
+                    describe(difference)
+                } else {
+                    format!("{} would change", escape_terminal(&place(difference)))
                 });
             }
             changed = found.iter().map(place).collect();
@@ -317,7 +319,8 @@ fn describe(difference: &Difference) -> String {
             truncate_width(&escape_terminal(&value.to_string()), VALUE_WIDTH).into_owned()
         }
     };
-    let (before, after) = (value(&difference.left), value(&difference.right));
+    let before = value(&difference.left);
+    let after = value(&difference.right);
     format!(
         "{}: {before} -> {after}",
         escape_terminal(&place(difference))

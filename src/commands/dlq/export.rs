@@ -182,7 +182,8 @@ async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
         .filter(|id| !found.contains_key(id))
         .map(Uuid::to_string);
     let unknown = named.malformed.iter().cloned().chain(missing).collect();
-    let (mut letters, mut known) = (Vec::new(), BTreeSet::new());
+    let mut letters = Vec::new();
+    let mut known = BTreeSet::new();
     for named in found.into_values() {
         letters.extend(named.unreadable.iter().map(|letter| letter.dead_letter_id));
         letters.extend(named.found.iter().map(|found| found.letter.dead_letter_id));

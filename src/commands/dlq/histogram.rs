@@ -112,7 +112,8 @@ impl Histogram {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list = format!("dlq list{}", self.filter.typed(self.by.flag().as_slice()));
         let filter = self.filter.filter(&context.settings)?;
-        let (by, limit) = (self.by, self.groups.limit as usize);
+        let by = self.by;
+        let limit = self.groups.limit as usize;
         let mut homes = BTreeSet::new();
         let histograms = context
             .store
@@ -125,9 +126,11 @@ impl Histogram {
                 let mut tally = Tally::default();
                 // There can be as many streams as dead letters, so the database applies the limit.
                 let most = (by == GroupBy::Stream).then_some(i64::from(self.groups.limit));
-                let (mut groups, mut total) = (0, 0);
+                let mut groups = 0;
+                let mut total = 0;
                 let take = |counted: Counted| {
-                    (groups, total) = (counted.groups, counted.total);
+                    groups = counted.groups;
+                    total = counted.total;
                     tally.add(group(counted, by));
                 };
                 match by.column() {
@@ -138,7 +141,8 @@ impl Histogram {
                 }
                 let mut histogram = tally.histogram(by.order(), limit);
                 if most.is_some() {
-                    (histogram.group_count, histogram.total) = (groups, total);
+                    histogram.group_count = groups;
+                    histogram.total = total;
                 }
                 for group in &mut histogram.groups {
                     group.key = group.key.take().map(|key| by.label(key));

@@ -57,7 +57,8 @@ impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
-        let (ids, with_bodies) = (&named.ids, payload.is_some());
+        let ids = &named.ids;
+        let with_bodies = payload.is_some();
         let found = context
             .store
             .read_each(async |tx| find(tx, ids, with_bodies).await)
@@ -78,9 +79,11 @@ impl Show {
             BTreeMap::new()
         };
         let mut steps: Vec<Step> = Vec::new();
-        let (mut homes, mut known) = (BTreeSet::new(), BTreeSet::new());
+        let mut homes = BTreeSet::new();
+        let mut known = BTreeSet::new();
         let mut bodies = ViewedMessages::default();
-        let (mut rows, mut warnings) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut warnings = Vec::new();
         for mut found in found {
             // Era B: every service of the database reads the same table.
             if !homes.insert(found.home.clone()) {
@@ -89,7 +92,8 @@ impl Show {
             for row in std::mem::take(&mut found.incarnations) {
                 match row {
                     Decoded::Read(row) => {
-                        let (id, message) = (row.letter.dead_letter_id, row.letter.source_id);
+                        let id = row.letter.dead_letter_id;
+                        let message = row.letter.source_id;
                         known.extend([id, message]);
                         if found.envelopes.contains_key(&id) {
                             bodies.add(&found.service, [message, id]);
@@ -372,10 +376,7 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
         .wide()
         .shows(|row| next_at(row.next).into()),
         Column::new("outlook", "description of what the service will do with it automatically").lead().labelled("What's next")
-            .shows(|row| match row.incarnation.never_ran() {
-                true => format!("nothing; {NEVER_RAN}").into(),
-                false => row.letter().outlook(row.next, None).into(),
-            }),
+            .shows(|row| if row.incarnation.never_ran() { format!("nothing; {NEVER_RAN}").into() } else { row.letter().outlook(row.next, None).into() }),
         Column::new("never_ran", "true if maintenance marked it as recovered without running it; otherwise null")
             .shows(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(

@@ -181,14 +181,12 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
     if difference < CLOCK_TOLERANCE {
         return Finding::ok("clock", "the local and server clocks agree");
     }
-    let (shown, which) = (
-        humantime::format_duration(Duration::from_secs(difference.as_secs())),
-        if server < before {
-            "behind"
-        } else {
-            "ahead of"
-        },
-    );
+    let shown = humantime::format_duration(Duration::from_secs(difference.as_secs()));
+    let which = if server < before {
+        "behind"
+    } else {
+        "ahead of"
+    };
     Finding::new(
         Status::Warning,
         "clock",

@@ -258,9 +258,10 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
         })
         .collect();
     findings.extend(indexes.invalid.iter().map(|name| {
-        let (text, verb) = match is_reindex_leftover(name) {
-            true => ("was left behind by an interrupted REINDEX", "DROP"),
-            false => ("is invalid because its build failed", "REINDEX"),
+        let (text, verb) = if is_reindex_leftover(name) {
+            ("was left behind by an interrupted REINDEX", "DROP")
+        } else {
+            ("is invalid because its build failed", "REINDEX")
         };
         Finding::new(Status::Warning, "indexes", format!("index {name} {text}"))
             .remedy(format!("{verb} INDEX CONCURRENTLY {name};"))

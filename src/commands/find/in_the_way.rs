@@ -41,7 +41,8 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
         // A stream may be blocked in several projections, and one diagnosis covers them all.
         let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
         for lane in blocked.lanes {
-            let (table, stream) = (&lane.place.table, &lane.place.stream);
+            let table = &lane.place.table;
+            let stream = &lane.place.stream;
             let Some(table) = WorkTable::from_wh_name(table) else {
                 continue;
             };
@@ -72,7 +73,8 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     }
     // A message may fail indefinitely in a stream that does not count as stuck.
     let failing = groups.iter_mut().filter_map(|group| {
-        let (hit, table) = (group.failing()?, group.table()?);
+        let hit = group.failing()?;
+        let table = group.table()?;
         explained
             .insert((hit.stream_id, table))
             .then_some((hit.id, table, group))

@@ -115,7 +115,8 @@ impl Find {
             Scope::Named(schemas) => Some(schemas.len()),
             Scope::All => None,
         };
-        let (mut done, mut homes) = (0, BTreeSet::new());
+        let mut done = 0;
+        let mut homes = BTreeSet::new();
         let mut results = context
             .store
             .read_each(async |tx| {
@@ -306,21 +307,24 @@ impl Find {
         }
         for extent in extents.iter().filter(|extent| !extent.complete) {
             let place = extent.place;
-            let (within, place_name) = (self.longer_limit(), place.name());
+            let within = self.longer_limit();
+            let place_name = place.name();
             let text: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
-            let (text, tenant) = (text.join(" "), group::tenant_flag(sought));
+            let text = text.join(" ");
+            let tenant = group::tenant_flag(sought);
             let again = command!("find {text}{tenant} --in {place_name} --within {within}");
-            context.console.note(&match extent.enough {
-                true => format!(
+            context.console.note(&if extent.enough {
+                format!(
                     "more than {ENOUGH} {} match; only the newest are counted",
                     place.rows()
-                ),
-                false => format!(
+                )
+            } else {
+                format!(
                     "could not search all {} within {}; to search longer: {}",
                     place.rows(),
                     exact(self.within),
                     again.line()
-                ),
+                )
             });
         }
         Ok(status)

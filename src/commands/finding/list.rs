@@ -70,7 +70,8 @@ impl List {
             severities,
             sagas,
         } = self.filter;
-        let (since, until) = (bound("--since", since)?, bound("--until", until)?);
+        let since = bound("--since", since)?;
+        let until = bound("--until", until)?;
         let services = services(context);
         let filter = FindingFilter {
             services,

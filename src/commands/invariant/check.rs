@@ -367,11 +367,9 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
             .filter(|result| result.verdict == verdict)
             .count()
     };
-    let (holds, violated, unknown) = (
-        count(Verdict::Holds),
-        count(Verdict::Violated),
-        count(Verdict::Unknown),
-    );
+    let holds = count(Verdict::Holds);
+    let violated = count(Verdict::Violated);
+    let unknown = count(Verdict::Unknown);
     let open: usize = results.iter().map(CheckResult::open).sum();
     let summary: Summary = [
         ("holds", json!(holds)),

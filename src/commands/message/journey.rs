@@ -91,7 +91,8 @@ impl Show {
         let around = starts.iter().filter_map(|start| start.around).min();
 
         // Keep the id that was given too. It finds a projection's work row even if the event is missing.
-        let (mut ids, mut left_out) = (BTreeSet::from([message, id]), Vec::new());
+        let mut ids = BTreeSet::from([message, id]);
+        let mut left_out = Vec::new();
         match (&correlation, around) {
             (Some(correlation), Some(around)) => {
                 for answer in fleet.ask(async |context: &mut Context<'_>| {
@@ -114,7 +115,8 @@ impl Show {
         }
 
         let ids: Vec<Uuid> = ids.into_iter().collect();
-        let (mut services, mut troubles) = (Vec::new(), Vec::new());
+        let mut services = Vec::new();
+        let mut troubles = Vec::new();
         for answer in
             fleet.ask(async |context: &mut Context<'_>| gather(context, &ids, message).await)
         {

@@ -63,7 +63,8 @@ impl Report {
         let named = self.ids.read(context.console)?;
         let payload = Payload::new(context, false)?;
         let redactor = redactor(&context.settings)?;
-        let (mut texts, mut unknown) = (Vec::new(), named.malformed);
+        let mut texts = Vec::new();
+        let mut unknown = named.malformed;
         let mut seen = ViewedMessages::default();
         for id in named.ids {
             let mut found = find(context, id, true).await?.0;

@@ -52,7 +52,9 @@ impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
-        let (mut rows, mut warnings, mut next) = (Vec::new(), Vec::new(), None);
+        let mut rows = Vec::new();
+        let mut warnings = Vec::new();
+        let mut next = None;
         let mut open_letter = None;
         let mut seen = ViewedMessages::default();
         let mut unknown: Vec<String> = named

@@ -62,12 +62,13 @@ impl Run {
             .parameters(json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}))
             .precondition(precondition)
             .run(context, async |context, request| {
-                let settled = match up_to_date {
-                    true => Settled {
+                let settled = if up_to_date {
+                    Settled {
                         operation_id: request.operation_id,
                         outcomes: Vec::new(),
-                    },
-                    false => context.store.migrate(request, self.stand_alone).await?,
+                    }
+                } else {
+                    context.store.migrate(request, self.stand_alone).await?
                 };
                 OneStep::report(context, Action::Migrate, &settled)
             })
@@ -106,17 +107,19 @@ pub(super) async fn read_status(
     context: &mut Context<'_>,
     stand_alone: bool,
 ) -> Result<(Status, Option<StandAlone>)> {
-    let schema = match stand_alone {
-        true => context.store.scope().single()?.map(str::to_owned),
-        false => None,
+    let schema = if stand_alone {
+        context.store.scope().single()?.map(str::to_owned)
+    } else {
+        None
     };
     context
         .store
         .read_bare(async |tx| {
             let status = migrate::status(tx).await?;
-            let wanted = match stand_alone {
-                true => Some(migrate::stand_alone(tx, schema.as_deref(), &status).await?),
-                false => None,
+            let wanted = if stand_alone {
+                Some(migrate::stand_alone(tx, schema.as_deref(), &status).await?)
+            } else {
+                None
             };
             Ok((status, wanted))
         })

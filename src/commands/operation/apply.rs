@@ -38,11 +38,13 @@ impl Apply {
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
-        let (action, left) = (step.action(), operation.tally().pending);
+        let action = step.action();
+        let left = operation.tally().pending;
         let pace = self.pace.pace(action, &operation.parameters)?;
-        let canary_choice = match context.settings.is_production() {
-            true => self.pace.require_canary_choice(action, &pace, left),
-            false => Ok(()),
+        let canary_choice = if context.settings.is_production() {
+            self.pace.require_canary_choice(action, &pace, left)
+        } else {
+            Ok(())
         };
         let plan: PlanOptions = recorded::options(&operation.parameters)?;
         repeat_warnings(context, &plan);

@@ -56,7 +56,8 @@ impl Cancel {
 }
 
 async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
-    let (id, by) = (request.operation_id, bulk::by(request));
+    let id = request.operation_id;
+    let by = bulk::by(request);
     let mut tries = 0;
     let tally = loop {
         match context.store.cancel_operation(request, &by).await {

@@ -35,7 +35,8 @@ impl Decide {
         context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
-        let (id, name) = (self.id, operation.action.as_str());
+        let id = self.id;
+        let name = operation.action.as_str();
         // An approved plan can still be rejected, which withdraws the approval.
         let open =
             operation.awaits || decision == Decision::Rejected && operation.decision.is_some();

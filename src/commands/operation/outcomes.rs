@@ -88,11 +88,10 @@ pub async fn report(
         .read(async |tx| outcomes::of_operation(tx, id, None).await)
         .await?;
     context.adopt_server_clock();
-    let result = match all.is_empty() {
-        true => {
-            "nothing to follow, because nothing was changed or all changes were undone".to_owned()
-        }
-        false => sentence(&all),
+    let result = if all.is_empty() {
+        "nothing to follow, because nothing was changed or all changes were undone".to_owned()
+    } else {
+        sentence(&all)
     };
     let mut fates: BTreeMap<Fate, i64> = BTreeMap::new();
     let mut groups: Vec<Group> = Vec::new();

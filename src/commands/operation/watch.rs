@@ -45,7 +45,8 @@ impl Watch {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&outcomes::KIND)?;
         let id = self.id;
-        let (mut last_printed, mut known) = (String::new(), BTreeSet::new());
+        let mut last_printed = String::new();
+        let mut known = BTreeSet::new();
         loop {
             let operation = find(context, id).await?;
             context.store.aim_at(&operation.service)?;
@@ -59,7 +60,8 @@ impl Watch {
             } else {
                 Fate::waits
             };
-            let (waiting, refailed) = (count(waits), count(Fate::refailed));
+            let waiting = count(waits);
+            let refailed = count(Fate::refailed);
             let left = match operation.pending {
                 left if operation.is_open() => {
                     format!(

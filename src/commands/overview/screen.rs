@@ -67,7 +67,8 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         }
     };
     let now = now.into_iter().flat_map(|need| {
-        let (style, text) = (style(need.finding.state), need.text.to_owned());
+        let style = style(need.finding.state);
+        let text = need.text.to_owned();
         let remedy = need.remedy.map(|remedy| Line {
             style: CALM,
             text: remedy.to_owned(),
@@ -213,7 +214,8 @@ impl Screen {
 
     /// Writes a line of styled `text` followed by unstyled `rest`.
     fn styled(&mut self, style: Style, text: &str, rest: &str) {
-        let (text, rest) = (escape_terminal(text), escape_terminal(rest));
+        let text = escape_terminal(text);
+        let rest = escape_terminal(rest);
         if self.colour && style != Style::new() {
             self.text
                 .push_str(&format!("{style}{text}{style:#}{rest}\n"));

@@ -157,7 +157,8 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         }
         _ => (counted.key, None),
     };
-    let (oldest, newest) = (Some(counted.oldest), Some(counted.newest));
+    let oldest = Some(counted.oldest);
+    let newest = Some(counted.newest);
     Group {
         key,
         example,

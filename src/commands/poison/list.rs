@@ -123,7 +123,8 @@ enum Place {
 
 impl Place {
     fn of(key: &CandidateKey, order: CandidateOrder) -> Self {
-        let (stored, table) = ((key.created_at, key.message_id), key.table);
+        let stored = (key.created_at, key.message_id);
+        let table = key.table;
         let by = |order| Self::Time {
             stored: TimePlace::of(order, stored),
             table,
@@ -232,7 +233,8 @@ impl listing::List for PoisonCandidates {
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
         rows.sort_by_cached_key(|(key, _)| Place::of(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
-        let (now, stalled) = (tx.now(), stalled(tx, &rows).await?);
+        let now = tx.now();
+        let stalled = stalled(tx, &rows).await?;
         let found: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
         let verdicts =
             shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;

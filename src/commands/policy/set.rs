@@ -53,7 +53,8 @@ fn actions_with_rules() -> impl Iterator<Item = &'static str> {
 impl Set {
     /// Sets or deletes the rule, and records that. Only the owner of our schema may do so.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let (action, environment) = (self.action, environment_name(&self.environment));
+        let action = self.action;
+        let environment = environment_name(&self.environment);
         let message = match self.over {
             Some(over) if action == Action::Look.name() => {
                 format!(

@@ -110,7 +110,9 @@ impl Case {
 
     fn propose(&self, definition: &Definition) -> Proposal {
         if let Some(begun) = &self.begun {
-            let (repair, state, invariant) = (begun.repair, begun.state.name(), &begun.invariant);
+            let repair = begun.repair;
+            let state = begun.state.name();
+            let invariant = &begun.invariant;
             match begun.next() {
                 Next::Ask => return Proposal::Wait(format!("{repair} for {invariant} is {state}")),
                 Next::Human => {
@@ -221,7 +223,9 @@ impl Sweep<'_> {
     }
 
     fn note(&mut self, saga_id: &str, found: ledger::SagaDifference) {
-        let (name, expected, reported) = (found.difference.name(), found.expected, found.reported);
+        let name = found.difference.name();
+        let expected = found.expected;
+        let reported = found.reported;
         let words = format!("{name}: reported {reported}, expected {expected}");
         let details = json!({"difference": name, "amount": reported, "expected": expected});
         self.differences.push((about(saga_id, details), words));
@@ -389,7 +393,8 @@ async fn check_invariants(
         .iter()
         .filter(|one| one.saga.as_ref() == Some(&definition.name))
     {
-        let (name, policy) = (&invariant.name, Some(invariant.repair));
+        let name = &invariant.name;
+        let policy = Some(invariant.repair);
         let urgency = match invariant.severity {
             Severity::Critical => Urgency::Critical,
             Severity::Warning => Urgency::Inconsistent,

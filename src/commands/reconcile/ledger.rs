@@ -91,7 +91,8 @@ impl LedgerFlags {
             self.currency.as_deref().unwrap_or("currency"),
         ]
         .map(|name| heading.place(name));
-        let (mut entries, mut amounts) = (Vec::new(), Column::default());
+        let mut entries = Vec::new();
+        let mut amounts = Column::default();
         while records.next_record()? {
             let row = records.text().and_then(|text| heading.fields(text));
             let Some(row) = row.map_err(|why| records.refuse(None, &why))? else {
@@ -103,7 +104,9 @@ impl LedgerFlags {
                     .trim()
                     .to_owned()
             };
-            let (line, key, amount) = (records.line(), field(key_at), field(amount_at));
+            let line = records.line();
+            let key = field(key_at);
+            let amount = field(amount_at);
             if key.is_empty() {
                 return Err(records.refuse(
                     Some(&self.key),

@@ -210,7 +210,8 @@ impl Reader<'_> {
     }
 
     async fn backlog(&mut self) -> Vec<(WorkTable, Series)> {
-        let (window, mut tables) = (self.window, Vec::new());
+        let window = self.window;
+        let mut tables = Vec::new();
         for table in WorkTable::ALL {
             let what = format!("the {} backlog", table.name());
             let series = self
@@ -361,7 +362,8 @@ impl Reader<'_> {
                 checks::parked(tx, LISTED + 1).await
             })
             .await;
-        let (held, parked) = (held.unwrap_or_default(), parked.unwrap_or_default());
+        let held = held.unwrap_or_default();
+        let parked = parked.unwrap_or_default();
         if held.len().max(parked.len()) > LISTED as usize {
             self.left_out(
                 Part::OnHold,

@@ -22,10 +22,8 @@ struct Period {
 fn timeline(incident: &Incident) -> Rows {
     let edges = &incident.window.edges;
     let period = |number: usize| {
-        let (from, until) = (
-            number.checked_sub(1).map(|edge| edges[edge]),
-            edges.get(number).copied(),
-        );
+        let from = number.checked_sub(1).map(|edge| edges[edge]);
+        let until = edges.get(number).copied();
         let count = |series: &Series| match (from, until) {
             (None, _) => series.before,
             (_, None) => series.after,

@@ -111,7 +111,8 @@ impl Report {
         } else {
             Clock::Local
         };
-        let (short, prints_markdown) = (is_summary(layout), layout.format == Format::Markdown);
+        let short = is_summary(layout);
+        let prints_markdown = layout.format == Format::Markdown;
         let width = layout.width.unwrap_or(usize::MAX);
         if let Some(mut file) = self.destination()? {
             let extension = self

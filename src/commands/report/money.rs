@@ -51,11 +51,9 @@ pub(super) async fn in_bodies(
         reader.left_out(Part::Money, NO_PATH);
         return Vec::new();
     };
-    let (window, amount, currency) = (
-        reader.window,
-        amount.0.clone(),
-        currency.map(|path| path.0.clone()),
-    );
+    let window = reader.window;
+    let amount = amount.0.clone();
+    let currency = currency.map(|path| path.0.clone());
     let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
     let rows = reader
         .read(Part::Money, "the amounts in dead letters", sum)
@@ -109,7 +107,8 @@ pub(super) async fn in_sagas(
     if definitions.is_empty() {
         reader.left_out(Part::Money, NO_SAGAS);
     }
-    let (until, mut sums) = (reader.window.until, Vec::new());
+    let until = reader.window.until;
+    let mut sums = Vec::new();
     for mut definition in definitions {
         definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
         let name = &definition.name;
@@ -154,9 +153,12 @@ async fn of_kind(
     until: Instant,
     summed: &mut Summed,
 ) -> Result<(Vec<Sum>, i64, i64)> {
-    let (now, mut open, mut stuck, mut unknown) =
-        (tx.now(), Tally::default(), Tally::default(), 0_i64);
-    let (mut added, mut repeated) = (Summed::new(), 0_i64);
+    let now = tx.now();
+    let mut open = Tally::default();
+    let mut stuck = Tally::default();
+    let mut unknown = 0_i64;
+    let mut added = Summed::new();
+    let mut repeated = 0_i64;
     sagas::each(tx, definition, |saga| {
         if saga.started_at.is_some_and(|began| began >= until) {
             return;

@@ -237,8 +237,10 @@ fn runbook(
     }
     let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
     for step in file.step {
-        let (named_at, run_at) = (step.name.span().start, step.run.span().start);
-        let (name, run) = (step.name.into_inner(), step.run.into_inner());
+        let named_at = step.name.span().start;
+        let run_at = step.run.span().start;
+        let name = step.name.into_inner();
+        let run = step.run.into_inner();
         let before: Vec<&str> = steps.iter().map(|step| step.name.as_str()).collect();
         if name.trim().is_empty() || contains_control(&name) {
             let what = "a step has an empty name or a name with control characters".to_owned();
@@ -376,9 +378,10 @@ fn parse_command(
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
     let changes = is_change(&path);
     let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
-    let dry_run_flag = match changes || acknowledges {
-        true => (flag("dry_run") != Some(true)).then_some("--dry-run"),
-        false => (flag("no_record") == Some(false)).then_some("--no-record"),
+    let dry_run_flag = if changes || acknowledges {
+        (flag("dry_run") != Some(true)).then_some("--dry-run")
+    } else {
+        (flag("no_record") == Some(false)).then_some("--no-record")
     };
     Ok(StepAccess {
         changes,

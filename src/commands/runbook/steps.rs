@@ -39,9 +39,10 @@ pub struct Steps<'b> {
 impl Steps<'_> {
     pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let changes = self.book.steps.iter().any(|step| step.access.changes);
-        let request = match changes && !self.dry_run {
-            true => Some(self.request(context)?),
-            false => None,
+        let request = if changes && !self.dry_run {
+            Some(self.request(context)?)
+        } else {
+            None
         };
         if let Some(request) = &request {
             context.store.begin_operation(request).await?;
@@ -55,12 +56,13 @@ impl Steps<'_> {
         let mut exits = Vec::new();
         for (number, step) in (1..).zip(&self.book.steps) {
             let failed = lines.iter().any(|line| line.result == StepResult::Failed);
-            let (line, exit) = match failed {
-                true => (
+            let (line, exit) = if failed {
+                (
                     self.line(step, StepResult::NotRun, None, None),
                     ExitStatus::Ok,
-                ),
-                false => self.step(context, &launcher, step, number, &lines).await,
+                )
+            } else {
+                self.step(context, &launcher, step, number, &lines).await
             };
             exits.push(exit);
             lines.push(line);
@@ -189,15 +191,16 @@ impl Steps<'_> {
             .collect();
         let mut as_if = None;
         for condition in &step.when {
-            let effective = match self.dry_run
+            let effective = if self.dry_run
                 && self
                     .book
                     .steps
                     .iter()
                     .any(|one| one.name == condition.step && one.access.changes)
             {
-                true => condition.of_preview(),
-                false => condition.clone(),
+                condition.of_preview()
+            } else {
+                condition.clone()
             };
             if effective != *condition {
                 as_if = Some(format!(

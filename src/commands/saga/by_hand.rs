@@ -101,17 +101,16 @@ impl ByHand {
         };
         let mut questions = Questions::at(RATE);
         let plan = plan(context, &task, &service, &known, &mut questions).await?;
-        let (is_ready, mut recorded) = (
-            plan.result == ItemResult::Pending,
-            task.recorded(&task.key(service.clone())),
-        );
+        let is_ready = plan.result == ItemResult::Pending;
+        let mut recorded = task.recorded(&task.key(service.clone()));
         recorded.revision = Some(saga.revision());
-        let can_be_planned = match needs_approval && !is_ready {
-            true => Err(Error::conflict(format!(
+        let can_be_planned = if needs_approval && !is_ready {
+            Err(Error::conflict(format!(
                 "nothing was planned: {}",
                 plan.message
-            ))),
-            false => Ok(()),
+            )))
+        } else {
+            Ok(())
         };
         let conclusion = step
             .service(&service)
@@ -175,7 +174,9 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
         again,
         ..
     } = recorded::options(&request.parameters)?;
-    let (name, saga_id, invariant) = (name.as_str(), saga_id.as_str(), invariant.as_str());
+    let name = name.as_str();
+    let saga_id = saga_id.as_str();
+    let invariant = invariant.as_str();
     let repair = Repair::named(&repair).ok_or_else(|| {
         Error::schema(format!(
             "this version of whizbang doesn't support the repair '{repair}'"
@@ -318,7 +319,9 @@ fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> Str
         1 => "; 1 of its messages will be held first".to_owned(),
         count => format!("; {count} of its messages will be held first"),
     };
-    let (repair, saga, invariant) = (task.repair, &task.definition.name, task.invariant);
+    let repair = task.repair;
+    let saga = &task.definition.name;
+    let invariant = task.invariant;
     format!(
         "{repair} {saga} for {invariant}; currently {}{held}",
         answers.join(", ")

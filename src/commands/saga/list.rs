@@ -39,11 +39,11 @@ impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions_in_fleet(context, None).await?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
-        let (since, until) = (
-            bound("--since", self.since.clone())?,
-            bound("--until", self.until.clone())?,
-        );
-        let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);
+        let since = bound("--since", self.since.clone())?;
+        let until = bound("--until", self.until.clone())?;
+        let mut matched = 0_u64;
+        let mut odd = 0_u64;
+        let mut undated = 0_u64;
         let by_time = since.is_some() || until.is_some();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let standing = definition.standing(&saga);

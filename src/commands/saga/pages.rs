@@ -34,11 +34,9 @@ impl Position for Place {
         let [order, rank, saga, saga_id] = parts else {
             return None;
         };
-        let (order, saga, saga_id) = (
-            (*order).to_owned(),
-            (*saga).to_owned(),
-            (*saga_id).to_owned(),
-        );
+        let order = (*order).to_owned();
+        let saga = (*saga).to_owned();
+        let saga_id = (*saga_id).to_owned();
         Some(Self {
             order,
             rank: rank.parse().ok()?,

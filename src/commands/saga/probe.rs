@@ -48,7 +48,8 @@ impl Probe {
         }
         let (found, unknown, status) = sources::find(context, &definitions, &self.ids).await?;
         let mut questions = Questions::at(self.rate);
-        let (mut rows, mut counts) = (Vec::new(), [0_i64; 4]);
+        let mut rows = Vec::new();
+        let mut counts = [0_i64; 4];
         for SagaWithDefinition { definition, saga } in &found {
             let wanted =
                 |probe: &&Question| self.probes.is_empty() || self.probes.contains(&probe.name);

@@ -34,7 +34,8 @@ impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context, None).await?;
         let (found, unknown, mut status) = sources::find(context, &definitions, &self.ids).await?;
-        let (mut rows, mut notes) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut notes = Vec::new();
         let next = match found.as_slice() {
             [one] => next_step(one),
             _ => None,

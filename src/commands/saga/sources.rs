@@ -239,7 +239,9 @@ pub async fn find(
     definitions: &[Definition],
     given: &SagaIds,
 ) -> Result<(Vec<SagaWithDefinition>, Vec<String>, ExitStatus)> {
-    let (mut ids, mut known, mut nameless) = (Vec::<String>::new(), BTreeSet::new(), Vec::new());
+    let mut ids = Vec::<String>::new();
+    let mut known = BTreeSet::new();
+    let mut nameless = Vec::new();
     let mut add = |id: &str| {
         let id = id.trim();
         if !id.is_empty() && known.insert(id.to_owned()) {

@@ -124,7 +124,8 @@ pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Ent
 
 pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
     let entries = |known: &RecordedRepair| {
-        let (repair, state) = (known.repair, known.state.name());
+        let repair = known.repair;
+        let state = known.state.name();
         let begun = format!("{repair} for {}, by {}", known.invariant, known.actor);
         let remains = if known.remains.is_empty() {
             String::new()
@@ -215,7 +216,8 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             } else {
                 &state
             };
-            let (name, error) = (short_type(name), error(row.error.as_deref()));
+            let name = short_type(name);
+            let error = error(row.error.as_deref());
             let detail = format!(
                 "{name}, {state}, {}{error}",
                 counted(row.attempts, "attempt", "attempts")

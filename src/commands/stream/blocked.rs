@@ -191,7 +191,8 @@ impl Position for Place {
             return None;
         };
         let since = Instant::from_pg_micros(since.parse().ok()?);
-        let (stream, head) = (parse_uuid(stream).ok()?, parse_uuid(head).ok()?);
+        let stream = parse_uuid(stream).ok()?;
+        let head = parse_uuid(head).ok()?;
         Some(Self {
             since,
             table: (*table).to_owned(),
@@ -259,8 +260,9 @@ impl listing::List for BlockedStreams {
             .await?
             .into_iter();
         let explain = |lane: streams::Blocked| {
-            let (stream_id, since, followers) =
-                (lane.stream_id(), lane.place.since, lane.followers);
+            let stream_id = lane.stream_id();
+            let since = lane.place.since;
+            let followers = lane.followers;
             let head = lane.head.map(|facts| {
                 let cause = cause(&facts, &around);
                 let judgement = judged.next().and_then(|judged| judged.judgement);

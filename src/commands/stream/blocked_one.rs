@@ -64,7 +64,8 @@ pub async fn run(
     let mut rows = Vec::new();
     let mut summary = Summary::new();
     let mut dead_letters = 0;
-    let (mut gaps, mut identities) = (Vec::new(), Vec::new());
+    let mut gaps = Vec::new();
+    let mut identities = Vec::new();
     let mut known = false;
     let mut waits = false;
     let mut healthy = true;
@@ -319,9 +320,12 @@ fn useful(lane: &Diagnosed) -> Vec<&Remedy> {
         .as_ref()
         .is_some_and(|(facts, _)| facts.row.status.is_failed());
     let calm = matches!(lane.standing, Standing::Waiting | Standing::Moving) && !fails;
-    let is_useful = |remedy: &&Remedy| match calm {
-        true => remedy.hastens(),
-        false => remedy.does_something() || lane.remedies.len() == 1,
+    let is_useful = |remedy: &&Remedy| {
+        if calm {
+            remedy.hastens()
+        } else {
+            remedy.does_something() || lane.remedies.len() == 1
+        }
     };
     lane.remedies.iter().filter(is_useful).collect()
 }

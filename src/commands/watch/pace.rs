@@ -28,7 +28,9 @@ impl Pace {
     }
 
     pub fn sampled(&mut self, took: Duration) {
-        (self.began, self.sample, self.busy) = (Instant::now().checked_sub(took), took, took);
+        self.began = Instant::now().checked_sub(took);
+        self.sample = took;
+        self.busy = took;
     }
 
     /// Accounts for another read. It stretches the interval, so that the load stays that of the samples alone.

@@ -74,7 +74,8 @@ impl Watch {
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
-        let (mut before, mut count) = (None::<Sample>, 0);
+        let mut before = None::<Sample>;
+        let mut count = 0;
         let mut warned = false;
         loop {
             let (sample, pace) = match self.fetch(context).await {

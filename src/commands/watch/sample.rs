@@ -80,7 +80,8 @@ impl Sample {
                 .find(|counter| counter.table_name == table)
                 .cloned()
         };
-        let (now, then) = (of(&self.counters)?, of(&self.previous_counters)?);
+        let now = of(&self.counters)?;
+        let then = of(&self.previous_counters)?;
         let flow = Flow {
             stored: now.stored - then.stored,
             taken: now.taken - then.taken,

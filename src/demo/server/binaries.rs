@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn links_lead_to_the_real_folder() {
-        let (real, links) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let real = tempfile::tempdir().unwrap();
+        let links = tempfile::tempdir().unwrap();
         for name in ["postgres", "initdb"] {
             std::fs::write(real.path().join(name), "").unwrap();
             std::os::unix::fs::symlink(real.path().join(name), links.path().join(name)).unwrap();

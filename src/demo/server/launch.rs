@@ -30,7 +30,8 @@ pub(super) fn initialise(
     if data.is_dir() {
         return Ok(());
     }
-    let (partial, password) = (folder.join("data.partial"), folder.join("password"));
+    let partial = folder.join("data.partial");
+    let password = folder.join("password");
     if partial.is_dir() {
         fs::remove_dir_all(&partial).map_err(|error| folder_error(folder, error))?;
     }

@@ -137,7 +137,9 @@ impl Server {
             .tcp
             .then(|| fs::read_to_string(folder.join("password")).ok())
             .flatten();
-        let (pid, port, socket_dir) = (file.pid, file.port, file.socket_dir.clone());
+        let pid = file.pid;
+        let port = file.port;
+        let socket_dir = file.socket_dir.clone();
         Self {
             folder,
             binaries,

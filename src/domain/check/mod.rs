@@ -111,7 +111,8 @@ impl Thresholds {
     ///
     /// A lower bound is UNKNOWN unless all greater values have the same state.
     pub fn judge(&self, value: &Value) -> State {
-        let (warning, critical) = (self.warning.as_ref(), self.critical.as_ref());
+        let warning = self.warning.as_ref();
+        let critical = self.critical.as_ref();
         let (warns, alarms) = match *value {
             Value::Known(number) => {
                 let alerts =

@@ -17,7 +17,8 @@ pub fn perfdata(measured: &[Measured]) -> String {
     {
         let range =
             |range: &Option<Range>| range.as_ref().map(Range::to_string).unwrap_or_default();
-        let (warning, critical) = (range(&thresholds.warning), range(&thresholds.critical));
+        let warning = range(&thresholds.warning);
+        let critical = range(&thresholds.critical);
         let separator = if text.is_empty() { "" } else { " " };
         let label = plain(label).replace('=', "-").replace('\'', "''");
         // No exponent and no thousands separator.

@@ -361,9 +361,10 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
         return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
     }
     if let Some(partition) = facts.partition {
-        return match waits_long(&facts.row, around.now()) {
-            true => Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around)),
-            false => Cause::NotBlocked,
+        return if waits_long(&facts.row, around.now()) {
+            Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around))
+        } else {
+            Cause::NotBlocked
         };
     }
     match facts.owner {

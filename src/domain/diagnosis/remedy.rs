@@ -441,9 +441,10 @@ impl RemedyInputs<'_> {
                 "no effect: its lease has expired, so it is already ready to run",
             );
         }
-        let then = match self.out_of_attempts() {
-            true => self.last_claim(),
-            false => format!("it can run now; {}", self.followers()),
+        let then = if self.out_of_attempts() {
+            self.last_claim()
+        } else {
+            format!("it can run now; {}", self.followers())
         };
         Remedy {
             name: "release",

@@ -55,7 +55,8 @@ fn named(facts: &RowFacts) -> String {
 
 /// Says in one sentence whether an operator is needed, and what happens otherwise.
 pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
-    let (name, now) = (lane_name(&lane.lane), around.now());
+    let name = lane_name(&lane.lane);
+    let now = around.now();
     let Some((facts, cause)) = &lane.subject else {
         return match lane.standing {
             Standing::Unknown => {
@@ -66,7 +67,8 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
             _ => format!("{name} is not stuck: no messages are waiting"),
         };
     };
-    let (id, short) = (named(facts), phrase(facts, cause, now));
+    let id = named(facts);
+    let short = phrase(facts, cause, now);
     let first = match lane.counts.waiting {
         Some(count) if count > 1 => format!("{id}, the first of {},", messages(count)),
         _ => id.clone(),
@@ -149,7 +151,8 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
 
 /// Describes the requested message when it is not the lane's subject. `first` is the subject, if that blocks it.
 pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: Instant) -> String {
-    let (id, own) = (named(facts), phrase(facts, cause, now));
+    let id = named(facts);
+    let own = phrase(facts, cause, now);
     match first {
         Some(first)
             if matches!(
@@ -306,7 +309,8 @@ fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
 
 /// Explains why the message does not run, and names the culprit.
 pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> String {
-    let (row, now) = (&facts.row, around.now());
+    let row = &facts.row;
+    let now = around.now();
     match cause {
         Cause::RetryScheduled(at) => {
             let wait = backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
@@ -336,14 +340,8 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
                 .to_owned()
         }
         Cause::Coalescing(group) => {
-            let behind = match blocks(row, around) {
-                true => "in this Whizbang version it blocks later messages in the stream until the group is sent",
-                false => "it isn't blocking other messages",
-            };
-            let late = match late_to_be_grouped(row, now) {
-                true => format!("; it should have been sent by now, so {LATE_GROUPING}"),
-                false => String::new(),
-            };
+            let behind = if blocks(row, around) { "in this Whizbang version it blocks later messages in the stream until the group is sent" } else { "it isn't blocking other messages" };
+            let late = if late_to_be_grouped(row, now) { format!("; it should have been sent by now, so {LATE_GROUPING}") } else { String::new() };
             format!("it belongs to coalescing group '{group}', and {behind}{late}")
         }
         Cause::NeverClaimable(never) => never_reason(facts, never, around),

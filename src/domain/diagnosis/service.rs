@@ -72,7 +72,8 @@ impl Circumstances {
                     Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. }
                 )
         );
-        let (id, now) = (facts.row.message_id, self.now());
+        let id = facts.row.message_id;
+        let now = self.now();
         hidden.then(|| {
             format!(
                 "{id} {}: {}",

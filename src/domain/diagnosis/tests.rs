@@ -1138,7 +1138,8 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     let head = with(row(Outbox, 8), |f| {
         f.row.scheduled_for = Some(Instant::Infinity)
     });
-    let (first, asked) = (head.row.message_id, row(Outbox, 5));
+    let first = head.row.message_id;
+    let asked = row(Outbox, 5);
     let id = asked.row.message_id;
     let answer_for = |asked_for| {
         let facts = LaneFacts {

@@ -259,7 +259,8 @@ fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
 }
 
 fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let (breaker, what) = (case.breaker?, transient_evidence(case)?);
+    let breaker = case.breaker?;
+    let what = transient_evidence(case)?;
     match (breaker, case.deadline) {
         (Breaker::HalfOpen, _) => Some((
             Verdict::Probe,

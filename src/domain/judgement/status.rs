@@ -98,7 +98,8 @@ pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
         if part(bytes.get(at + 3), bytes.get(at + 4)) || part(before, farther) {
             return None;
         }
-        let (before, after) = (&lower[..at], &lower[at + 3..]);
+        let before = &lower[..at];
+        let after = &lower[at + 3..];
         (introduced(lower, at) || followed(after) || placed_by_dotnet(kind, before, status, after))
             .then_some(status)
     };

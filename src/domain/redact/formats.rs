@@ -174,7 +174,9 @@ fn card(text: &str) -> Option<usize> {
 ///
 /// They may be in groups, of which all but the last have four to six characters. That excludes dates and UUIDs.
 fn longest_grouped(text: &str, limit: usize, valid: impl Fn(&str) -> bool) -> Option<usize> {
-    let (mut joined, mut at, mut longest) = (String::new(), 0, None);
+    let mut joined = String::new();
+    let mut at = 0;
+    let mut longest = None;
     loop {
         let group = run(&text[at..], limit + 1, |c| c.is_ascii_alphanumeric());
         if group.is_empty() || joined.len() + group.len() > limit || (at > 0 && group.len() > 6) {

@@ -21,7 +21,8 @@ pub fn redact_formats(text: &str) -> String {
 
 /// Asks `find` at each position for a range to redact, and continues after that range.
 fn replace(text: &str, find: impl Fn(&str, usize) -> Option<Range<usize>>) -> String {
-    let (mut result, mut copied) = (String::with_capacity(text.len()), 0);
+    let mut result = String::with_capacity(text.len());
+    let mut copied = 0;
     for (at, _) in text.char_indices() {
         if at >= copied
             && let Some(secret) = find(text, at).filter(|secret| !secret.is_empty())

@@ -171,7 +171,9 @@ fn choice_with_rivals(
     let recovered_since = recovered_since
         .max_by_key(|(_, at)| *at)
         .map(|(other, _)| other.letter.dead_letter_id);
-    let (mut others, mut out_of_play, mut newer) = (Vec::new(), Vec::new(), None);
+    let mut others = Vec::new();
+    let mut out_of_play = Vec::new();
+    let mut newer = None;
     for rival in rivals {
         // A broker import that was requeued fails again as an inbox message.
         let may_follow = rival.letter.source_table == letter.source_table

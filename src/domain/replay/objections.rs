@@ -208,7 +208,8 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 /// The status is no guide: a sweep resets it to pending while the message waits, and the service then holds the dead
 /// letter once its tries are used up (facts §7).
 fn was_requeued(facts: &Facts) -> bool {
-    let (choice, details) = (&facts.choice, &facts.details);
+    let choice = &facts.choice;
+    let details = &facts.details;
     details.tried
         && may_have_run(facts)
         && choice.newer.is_none()

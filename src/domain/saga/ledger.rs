@@ -209,7 +209,8 @@ impl ReportEntry {
     /// Whether more than the saga's amount was taken. Money in another currency counts only on top of the full amount.
     fn exceeds(&self, saga: &Saga) -> bool {
         let amount = saga.amount.unwrap_or(Amount::ZERO);
-        let (mut own, mut has_other) = (Some(Amount::ZERO), false);
+        let mut own = Some(Amount::ZERO);
+        let mut has_other = false;
         for (currency, sum) in &self.sums {
             if currency_differs(currency, saga) {
                 has_other |= sum.is_none_or(Amount::is_positive);

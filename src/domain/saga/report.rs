@@ -90,10 +90,8 @@ impl Tally {
 
     /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
     pub fn success(&self) -> Option<(i64, i64)> {
-        let (succeeded, failed) = (
-            self.count(Standing::Succeeded),
-            self.count(Standing::Failed),
-        );
+        let succeeded = self.count(Standing::Succeeded);
+        let failed = self.count(Standing::Failed);
         (self.count(Standing::Ended) == 0 && succeeded + failed > 0)
             .then_some((succeeded, succeeded + failed))
     }

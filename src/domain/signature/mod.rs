@@ -128,10 +128,8 @@ fn window(text: &str) -> std::borrow::Cow<'_, str> {
             .find(|at| text.is_char_boundary(*at))
             .unwrap_or(text.len())
     };
-    let (head, tail) = (
-        &text[..boundary(WINDOW)],
-        &text[boundary(text.len() - WINDOW)..],
-    );
+    let head = &text[..boundary(WINDOW)];
+    let tail = &text[boundary(text.len() - WINDOW)..];
     // Drop the tail's first line, which is incomplete.
     let tail = tail.split_once('\n').map_or("", |(_, lines)| lines);
     format!("{head}\n{tail}").into()

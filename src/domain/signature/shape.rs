@@ -97,7 +97,8 @@ mod tests {
 
     #[test]
     fn texts_that_differ_in_numbers_and_ids_are_computed_once() {
-        let (mut cache, mut computed) = (ShapeCache::default(), 0);
+        let mut cache = ShapeCache::default();
+        let mut computed = 0;
         for n in 1000..2000_u128 {
             let id = uuid::Uuid::from_u128(n << 90 | n);
             let text = format!(
@@ -122,7 +123,8 @@ mod tests {
 
     #[test]
     fn a_full_cache_starts_again() {
-        let (mut cache, text) = (ShapeCache::default(), " ".repeat(4_000));
+        let mut cache = ShapeCache::default();
+        let text = " ".repeat(4_000);
         for context in 0..5_000 {
             assert_eq!(cache.get(&text, context, || context), context);
         }

@@ -84,7 +84,8 @@ impl Glob {
     /// Whether the whole `text` matches, as `LIKE` would say.
     pub fn matches(&self, text: &str) -> bool {
         // On a mismatch it is enough to let the last `*` take one more character, so no deeper backtracking is needed.
-        let (mut token, mut rest) = (0, text);
+        let mut token = 0;
+        let mut rest = text;
         let mut retry: Option<(usize, &str)> = None;
         loop {
             let mut chars = rest.chars();

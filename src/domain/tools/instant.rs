@@ -205,8 +205,12 @@ impl fmt::Display for Instant {
         } else {
             write!(f, "{year:+07}")?;
         }
-        let (month, day, fraction) = (time.month(), time.day(), time.timestamp_subsec_micros());
-        let (hour, minute, second) = (time.hour(), time.minute(), time.second());
+        let month = time.month();
+        let day = time.day();
+        let fraction = time.timestamp_subsec_micros();
+        let hour = time.hour();
+        let minute = time.minute();
+        let second = time.second();
         write!(
             f,
             "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z"

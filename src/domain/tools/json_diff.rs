@@ -121,7 +121,8 @@ impl Walk {
             .count();
         let side = |of: &Part<'_, Vec<Value>>, at: usize| of.value.len() - behind > at;
         for at in ahead..left.value.len().max(right.value.len()) - behind {
-            let (of_left, of_right) = (side(&left, at), side(&right, at));
+            let of_left = side(&left, at);
+            let of_right = side(&right, at);
             self.within(at.to_string(), |walk| match (of_left, of_right) {
                 (true, true) => walk.at(left.element(at), right.element(at)),
                 (true, false) => walk.add_difference(Change::Removed, Some(left.element(at)), None),
@@ -145,7 +146,8 @@ impl Walk {
 
     fn add_difference(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
         let shown = |side: Option<Side<'_>>| side.map(|side| side.shown.clone());
-        let (left, right) = (shown(left), shown(right));
+        let left = shown(left);
+        let right = shown(right);
         self.found.push(Difference {
             path: self.path.clone(),
             change,
@@ -210,7 +212,8 @@ fn same(left: &Value, right: &Value) -> bool {
 
 /// Numbers are kept as they were written, so `1.0`, `1` and `10e-1` have to be compared by their value.
 fn same_number(left: &Number, right: &Number) -> bool {
-    let (left, right) = (left.to_string(), right.to_string());
+    let left = left.to_string();
+    let right = right.to_string();
     decimal(&left).is_some_and(|left| Some(left) == decimal(&right))
 }
 
@@ -244,10 +247,8 @@ mod tests {
     use serde_json::json;
 
     fn diff(left: &str, right: &str) -> Vec<(String, &'static str, Option<Value>, Option<Value>)> {
-        let (left, right): (Value, Value) = (
-            serde_json::from_str(left).unwrap(),
-            serde_json::from_str(right).unwrap(),
-        );
+        let left: Value = serde_json::from_str(left).unwrap();
+        let right: Value = serde_json::from_str(right).unwrap();
         let side = |value| Side {
             value,
             shown: value,
@@ -292,10 +293,8 @@ mod tests {
     #[test]
     fn numbers_can_be_compared_to_the_digit() {
         let found = |left: &str, right: &str| {
-            let (left, right): (Value, Value) = (
-                serde_json::from_str(left).unwrap(),
-                serde_json::from_str(right).unwrap(),
-            );
+            let left: Value = serde_json::from_str(left).unwrap();
+            let right: Value = serde_json::from_str(right).unwrap();
             let side = |value| Side {
                 value,
                 shown: value,
@@ -358,10 +357,8 @@ mod tests {
 
     #[test]
     fn changes_to_redacted_values_are_reported() {
-        let (left, right) = (
-            json!({"token": {"a": 1}, "n": [1, 2]}),
-            json!({"token": {"a": 2}, "n": [1, 3]}),
-        );
+        let left = json!({"token": {"a": 1}, "n": [1, 2]});
+        let right = json!({"token": {"a": 2}, "n": [1, 3]});
         let shown = json!({"token": "[redacted]", "n": "[redacted]"});
         let found = differences(
             Side {

@@ -155,9 +155,12 @@ pub fn path_text(path: &[String]) -> String {
     let plain = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '$');
     let keys: Vec<String> = path
         .iter()
-        .map(|key| match !key.is_empty() && key.chars().all(plain) {
-            true => key.clone(),
-            false => format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\"")),
+        .map(|key| {
+            if !key.is_empty() && key.chars().all(plain) {
+                key.clone()
+            } else {
+                format!("\"{}\"", key.replace('\\', "\\\\").replace('"', "\\\""))
+            }
         })
         .collect();
     keys.join(".")

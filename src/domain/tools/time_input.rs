@@ -154,10 +154,8 @@ fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
         .with_timezone(&Local)
         .naive_local();
     let today = now.date();
-    let (before, after) = (
-        today.checked_sub_days(Days::new(1))?,
-        today.checked_add_days(Days::new(1))?,
-    );
+    let before = today.checked_sub_days(Days::new(1))?;
+    let after = today.checked_add_days(Days::new(1))?;
     let date = match day {
         Day::Date(date) => date,
         Day::Yesterday => before,
@@ -407,9 +405,9 @@ mod tests {
         ] {
             assert_eq!(parse_time(text, NOW).map(shown), Ok(expected), "{text}");
         }
-        let (minute, past) = (chrono::TimeDelta::minutes(1), |day| {
-            move |text: &str| text.parse::<TypedTime>().unwrap().on(day).at(NOW).unwrap()
-        });
+        let minute = chrono::TimeDelta::minutes(1);
+        let past =
+            |day| move |text: &str| text.parse::<TypedTime>().unwrap().on(day).at(NOW).unwrap();
         let [before, after] =
             [here - minute, here + minute].map(|time| time.format("%H:%M").to_string());
         assert!(

@@ -135,9 +135,10 @@ impl MessageTrace {
             );
         }
         if let Some(time) = letter.recovered_at {
-            let detail = match row.never_ran() {
-                true => NEVER_RAN.to_owned(),
-                false => format!("requeued by recovery attempt {}", letter.recovery_attempts),
+            let detail = if row.never_ran() {
+                NEVER_RAN.to_owned()
+            } else {
+                format!("requeued by recovery attempt {}", letter.recovery_attempts)
             };
             entries.push(Entry::new(time, "recovered", detail).of(id));
         }

@@ -157,13 +157,12 @@ impl MessageTrace {
         if row.leased(now) {
             let expiry = row.lease_expiry.unwrap_or(now).relative_exactly(now);
             let holder = row.instance_id.map(|id| id.to_string()).unwrap_or_default();
-            return match row.instance_id.is_some_and(|id| self.live.contains(&id)) {
-                true => format!("instance {holder} is processing it; the lease expires {expiry}"),
-                false => {
-                    format!(
-                        "instance {holder} is gone; another instance can run it when the lease expires {expiry}"
-                    )
-                }
+            return if row.instance_id.is_some_and(|id| self.live.contains(&id)) {
+                format!("instance {holder} is processing it; the lease expires {expiry}")
+            } else {
+                format!(
+                    "instance {holder} is gone; another instance can run it when the lease expires {expiry}"
+                )
             };
         }
         let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
@@ -181,16 +180,15 @@ impl MessageTrace {
             }
             None => {
                 let look = command!("stream blocked {}", row.message_id).of(service);
-                match fatal {
-                    true => format!(
+                if fatal {
+                    format!(
                         "it has no attempts left. The service will dead-letter it without running it unless its attempt limit is higher. Use {} to run it once more",
                         command("retry", " --reset-attempts")
-                    ),
-                    false => {
-                        format!(
-                            "an instance will run it unless its stream is stuck (check with {look})"
-                        )
-                    }
+                    )
+                } else {
+                    format!(
+                        "an instance will run it unless its stream is stuck (check with {look})"
+                    )
                 }
             }
         }

@@ -66,7 +66,8 @@ pub async fn look(
             format!("can't hold all of its messages; the search skipped {left_out}"),
         );
     }
-    let (now, recovery) = (tx.now(), tx.capabilities().recovery());
+    let now = tx.now();
+    let recovery = tx.capabilities().recovery();
     let mut pending = Pending::default();
     for entry in found.entries {
         match entry.what {
@@ -190,7 +191,8 @@ pub async fn hold(
             format!("{}: {}", whole.action.name(), whole.reason),
         )
     };
-    let (rows_author, letters_author) = (author()?, author()?);
+    let rows_author = author()?;
+    let letters_author = author()?;
     let rows = if pending.generation.is_some() {
         let options = PromoteOptions {
             generation: pending.generation.clone(),

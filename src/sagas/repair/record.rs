@@ -133,7 +133,8 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
             names.join(", ")
         }
     };
-    let (undone, remains) = (list(&judged.undone), list(&judged.remains));
+    let undone = list(&judged.undone);
+    let remains = list(&judged.remains);
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
     match (judged.state, task.repair) {

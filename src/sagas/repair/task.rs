@@ -55,7 +55,8 @@ impl Task<'_> {
             Repair::Compensate => &self.definition.compensate,
             Repair::Complete => &self.definition.complete,
         };
-        let (name, repair) = (&self.definition.name, self.repair);
+        let name = &self.definition.name;
+        let repair = self.repair;
         call.as_ref().ok_or_else(|| {
             Refusal::new(
                 "not-configured",
@@ -151,7 +152,9 @@ impl Task<'_> {
             .iter()
             .find(|other| other.state.is_open() && !other.is_cut_off())
         {
-            let (repair, invariant, state) = (other.repair, &other.invariant, other.state.name());
+            let repair = other.repair;
+            let invariant = &other.invariant;
+            let state = other.state.name();
             return refused(
                 "other-repair",
                 format!("another repair is open for this saga: {repair} for {invariant}, {state}"),
@@ -160,7 +163,8 @@ impl Task<'_> {
         let same =
             |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
         if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
-            let (actor, invariant) = (&other.actor, &other.invariant);
+            let actor = &other.actor;
+            let invariant = &other.invariant;
             let why = format!(
                 "{actor} already ran this repair for {invariant}; an operator can repeat it with {AGAIN}"
             );

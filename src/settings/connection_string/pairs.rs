@@ -47,13 +47,14 @@ impl Fault {
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
-        match is_plain && !behind.as_deref().is_some_and(is_password) {
-            true => Self {
+        if is_plain && !behind.as_deref().is_some_and(is_password) {
+            Self {
                 what: format!("an unknown parameter `{name}`"),
                 behind: None,
                 remedy: Some("remove it, or check its spelling"),
-            },
-            false => Self::syntax("an unknown parameter", behind),
+            }
+        } else {
+            Self::syntax("an unknown parameter", behind)
         }
     }
 }

@@ -58,10 +58,8 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     let list = |part: fn(&(&str, &str)) -> String| {
         addresses.iter().map(part).collect::<Vec<_>>().join(",")
     };
-    let (hosts, ports) = (
-        list(|(host, _)| (*host).to_owned()),
-        list(|(_, port)| (*port).to_owned()),
-    );
+    let hosts = list(|(host, _)| (*host).to_owned());
+    let ports = list(|(_, port)| (*port).to_owned());
     // If there are only commas, no address specified a port.
     let ports = if ports.trim_matches(',').is_empty() {
         String::new()

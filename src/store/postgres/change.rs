@@ -84,7 +84,8 @@ impl<'c> DerefMut for AuditedTx<'c> {
 impl<'c> AuditedTx<'c> {
     /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the record.
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
-        let (operation_id, parameters) = (request.operation_id, request.parameters.clone());
+        let operation_id = request.operation_id;
+        let parameters = request.parameters.clone();
         let (recorded, trust) = Default::default();
         Self {
             read,

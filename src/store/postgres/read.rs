@@ -104,7 +104,8 @@ impl<T> Decoded<T> {
 
     /// The rows that could be read, and what is wrong with the others.
     pub fn split(rows: Vec<Self>) -> (Vec<T>, Vec<Unreadable>) {
-        let (mut read, mut odd) = (Vec::new(), Vec::new());
+        let mut read = Vec::new();
+        let mut odd = Vec::new();
         for row in rows {
             match row {
                 Self::Read(value) => read.push(value),

@@ -352,7 +352,8 @@ impl Store {
         begin: &str,
         schema: Option<&str>,
     ) -> Result<(Instant, Backend, Capabilities)> {
-        let (probe, was_idle) = (self.probe, self.connection.is_some());
+        let probe = self.probe;
+        let was_idle = self.connection.is_some();
         let search_path = &self.target.search_path.clone();
         let wanted = Wanted {
             schema,
@@ -391,7 +392,8 @@ impl Store {
     /// Gives up the connection, for example after it was lost.
     pub fn forget_connection(&mut self) {
         self.progress.closed();
-        (self.connection, self.server) = (None, None);
+        self.connection = None;
+        self.server = None;
     }
 
     pub async fn close(mut self) {

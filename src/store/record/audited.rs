@@ -214,7 +214,9 @@ impl Store {
     ) -> Result<(T, Option<(Error, Option<String>)>)> {
         self.require_full_view()?;
         let schema = self.scope().single()?.map(str::to_owned);
-        let (progress, trust, limits) = (self.progress(), self.trust(), self.limits());
+        let progress = self.progress();
+        let trust = self.trust();
+        let limits = self.limits();
         let read = self.begin(schema.as_deref(), access).await?;
         progress.changing(request.operation_id);
         let mut tx = AuditedTx::of(read, request, mode);

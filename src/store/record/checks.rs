@@ -93,9 +93,10 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
 
 /// The query of [`approvals`], for prefetching.
 pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
-    match tx.capabilities().approvals {
-        true => about_service(tx, APPROVALS),
-        false => statement(NOTHING),
+    if tx.capabilities().approvals {
+        about_service(tx, APPROVALS)
+    } else {
+        statement(NOTHING)
     }
 }
 
@@ -118,17 +119,19 @@ pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
 
 /// The query of [`interrupted`], for prefetching.
 pub fn ask_interrupted(tx: &ReadTx<'_>) -> Statement {
-    match tx.capabilities().approvals {
-        true => about_service(tx, INTERRUPTED),
-        false => statement(NOTHING),
+    if tx.capabilities().approvals {
+        about_service(tx, INTERRUPTED)
+    } else {
+        statement(NOTHING)
     }
 }
 
 /// A query of our records for this service, or an empty statement if this role may not read them.
 fn about_service(tx: &ReadTx<'_>, sql: Query) -> Statement {
-    match tx.capabilities().operations_readable {
-        true => statement(sql).bind(tx.service()),
-        false => statement(NOTHING),
+    if tx.capabilities().operations_readable {
+        statement(sql).bind(tx.service())
+    } else {
+        statement(NOTHING)
     }
 }
 

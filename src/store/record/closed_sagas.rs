@@ -57,9 +57,10 @@ pub async fn of_letters(
     if letters.is_empty() {
         return Ok(of);
     }
-    let owners = match library || definitions.iter().any(Definition::is_of_library) {
-        true => library_owners(tx, letters).await?,
-        false => Ok(Owners::new()),
+    let owners = if library || definitions.iter().any(Definition::is_of_library) {
+        library_owners(tx, letters).await?
+    } else {
+        Ok(Owners::new())
     };
     if library {
         for (letter, warning) in library_warnings(&owners, definitions, letters) {

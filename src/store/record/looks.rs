@@ -49,9 +49,10 @@ impl Store {
     ) -> Result<()> {
         // With a single service, take its name from the scope. If dead letters are shared, `service` may name another
         // schema.
-        let named = match self.scope().several() {
-            true => Some(service.to_owned()),
-            false => self.scope().single()?.map(str::to_owned),
+        let named = if self.scope().several() {
+            Some(service.to_owned())
+        } else {
+            self.scope().single()?.map(str::to_owned)
         };
         let read = self.begin(named.as_deref(), Access::Write).await?;
         let mut tx = AuditedTx::of(read, request, Mode::Apply);

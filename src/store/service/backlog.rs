@@ -61,8 +61,8 @@ pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
 
 impl FromRow<'_, PgRow> for Scheduled {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let (table, waits): (String, String) =
-            (row.try_get("source_table")?, row.try_get("waits")?);
+        let table: String = row.try_get("source_table")?;
+        let waits: String = row.try_get("waits")?;
         let unknown = |column: &str| sqlx::Error::ColumnDecode {
             index: column.to_owned(),
             source: "unknown value".into(),

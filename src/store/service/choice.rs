@@ -332,7 +332,8 @@ mod tests {
     }
 
     fn relation(schema: &str, relation: &str) -> Relation {
-        let (schema, relation) = (schema.to_owned(), relation.to_owned());
+        let schema = schema.to_owned();
+        let relation = relation.to_owned();
         Relation {
             schema,
             relation,

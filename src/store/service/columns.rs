@@ -253,7 +253,8 @@ fn value(column: &str) -> String {
 /// The SQL assignment for a column. It keeps the current value if the image lacks the column, and does not rewrite an
 /// unchanged body.
 fn change(column: &str) -> String {
-    let (name, value) = (quoted(column), value(column));
+    let name = quoted(column);
+    let value = value(column);
     let has = format!("given.image ? '{}'", column.replace('\'', "''"));
     let differs = match column {
         "event_data" | "metadata" | "envelope" | "scope" => {

@@ -175,7 +175,9 @@ pub async fn page(
         .bind(place.limit)
         .bind(PAGE_BYTES)
         .bind(only.map(<[Uuid]>::to_vec));
-    let (mut page, mut bytes, mut last) = (Page::default(), 0, None);
+    let mut page = Page::default();
+    let mut bytes = 0;
+    let mut last = None;
     let doing = "read the dead letters";
     match form {
         Form::Ndjson => {

@@ -133,7 +133,8 @@ async fn types_that_pass(
         return Ok(None);
     }
     let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
-    let (mut types, mut all) = (BTreeSet::new(), true);
+    let mut types = BTreeSet::new();
+    let mut all = true;
     tx.each(
         "read the errors",
         texts.bind(ERROR_TEXT),
@@ -199,7 +200,8 @@ pub async fn groups(
                 new_in: row.generation.clone(),
             });
             if row.first_at < group.first_at {
-                (group.first_at, group.new_in) = (row.first_at, row.generation);
+                group.first_at = row.first_at;
+                group.new_in = row.generation;
             }
             if let (Some(_), Some(hash)) = (found, row.hash) {
                 numbers.insert(hash, group.number);
@@ -235,7 +237,8 @@ pub async fn groups(
         .rows::<GroupRow>("group the dead letters", groups)
         .await?
     {
-        (found.group_count, found.total) = (row.groups, row.total);
+        found.group_count = row.groups;
+        found.total = row.total;
         let signature = row
             .number
             .and_then(|number| by_number.get(&number).copied());

@@ -235,7 +235,8 @@ pub async fn of_same_messages(
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
     tx.capabilities().require_dead_letters()?;
     let find = ask_same_messages(tx, ids);
-    let (mut letters, mut unreadable) = (Vec::new(), Vec::new());
+    let mut letters = Vec::new();
+    let mut unreadable = Vec::new();
     for (about, row) in tx.keyed("find the dead letters", DEAD_LETTER, find).await? {
         match row {
             Decoded::Read(letter) => letters.push(letter),

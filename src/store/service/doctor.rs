@@ -110,10 +110,8 @@ pub const REQUIRED: [&str; 5] = [
 
 /// Lists the service's existing functions with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
-    let (service, shared) = (
-        tx.capabilities().service.clone(),
-        tx.capabilities().dead_letters_in_public,
-    );
+    let service = tx.capabilities().service.clone();
+    let shared = tx.capabilities().dead_letters_in_public;
     let functions = statement(FUNCTIONS)
         .bind(CALLED.map(str::to_owned).to_vec())
         .bind(service)

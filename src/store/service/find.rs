@@ -251,7 +251,8 @@ pub async fn search(
         .map(|word| contains(&word.plain_part()))
         .collect();
     let mut searched = SearchOutcome::default();
-    let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);
+    let mut before = Uuid::max();
+    let mut portion = FIRST_BATCH;
     while searched.hits.len() < ENOUGH {
         let begun = Clock::now();
         let left = end.saturating_duration_since(begun);

@@ -38,9 +38,10 @@ pub(super) const DOING: &str = "list the instances";
 
 /// The query behind [`list`], for batching. If the service has a liveness function, that function alone decides.
 pub fn ask(tx: &ReadTx<'_>) -> Statement {
-    statement(match tx.capabilities().function(RULE) {
-        true => ALIVE_BY_RULE,
-        false => ALIVE_BY_SIGNS,
+    statement(if tx.capabilities().function(RULE) {
+        ALIVE_BY_RULE
+    } else {
+        ALIVE_BY_SIGNS
     })
 }
 

@@ -319,7 +319,8 @@ async fn judged(
         return Ok(found);
     }
     let now = tx.now();
-    let (judge, mut cache) = (&asked.filter.judge, ShapeCache::default());
+    let judge = &asked.filter.judge;
+    let mut cache = ShapeCache::default();
     tx.each("read the errors", all, |row: CaseRow| {
         let error = row.error.as_deref().unwrap_or_default();
         let context = (
@@ -328,12 +329,15 @@ async fn judged(
             row.message_type.clone(),
             judge.text_conditions(error),
         );
-        let prospects = cache.get(error, context, || match asked.judges() {
-            true => judge.prospects(&row.case(dead, now)),
-            false => Prospects {
-                signature: signature(error),
-                ..Prospects::default()
-            },
+        let prospects = cache.get(error, context, || {
+            if asked.judges() {
+                judge.prospects(&row.case(dead, now))
+            } else {
+                Prospects {
+                    signature: signature(error),
+                    ..Prospects::default()
+                }
+            }
         });
         found.take(row, prospects, &asked);
     })
@@ -456,12 +460,13 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
     };
     let doing = "check for earlier dead letters";
     let there = statement(DEATHS).bind(messages);
-    let gone = match tx.capabilities().operations_readable {
-        true => statement(FORMER_DEATHS)
+    let gone = if tx.capabilities().operations_readable {
+        statement(FORMER_DEATHS)
             .bind(messages)
             .bind(tx.service())
-            .bind(ERROR_TEXT),
-        false => statement(NOTHING),
+            .bind(ERROR_TEXT)
+    } else {
+        statement(NOTHING)
     };
     let [there, gone] = tx.batch(doing, [there, gone]).await?;
     read(doing, &there)?

@@ -99,7 +99,9 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
     let Some(bound) = bound(tx, part) else {
         return false;
     };
-    let (few, half, newest) = (bound / COSTLY, bound / 2, end == TimeOrder::Newest);
+    let few = bound / COSTLY;
+    let half = bound / 2;
+    let newest = end == TimeOrder::Newest;
     let ask = match part {
         Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
         Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(few),

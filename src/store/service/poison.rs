@@ -88,9 +88,10 @@ pub async fn list(
         false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
         _ => narrow(tx, filter, Part::Failed, end).await,
     };
-    let admitted = match candidates.judged {
-        true => judged::work_rows(tx, candidates.filter).await?,
-        false => Admitted::ANY,
+    let admitted = if candidates.judged {
+        judged::work_rows(tx, candidates.filter).await?
+    } else {
+        Admitted::ANY
     };
     let list = filters::work_rows_up_to(sql, candidates.filter, &admitted, tx.now(), cut)
         .bind(after.map(|after| after.created_at))

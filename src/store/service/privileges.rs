@@ -376,10 +376,8 @@ pub async fn needed(
         |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
             needs.iter().map(pick).collect::<Vec<_>>()
         };
-    let (service, shared) = (
-        tx.capabilities().service.clone(),
-        tx.capabilities().dead_letters_in_public,
-    );
+    let service = tx.capabilities().service.clone();
+    let shared = tx.capabilities().dead_letters_in_public;
     let needed = statement(NEEDED)
         .bind(service.clone())
         .bind(shared)

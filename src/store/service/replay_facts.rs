@@ -419,12 +419,11 @@ pub async fn deaths(
         .bind(tx.service())
         .bind(ERROR_TEXT);
     let mut former: BTreeMap<Uuid, Vec<Death>> = BTreeMap::new();
-    let recorded = match tx.capabilities().operator_schema {
-        true => {
-            tx.rows::<Death>("check for earlier dead letters", ask)
-                .await?
-        }
-        false => Vec::new(),
+    let recorded = if tx.capabilities().operator_schema {
+        tx.rows::<Death>("check for earlier dead letters", ask)
+            .await?
+    } else {
+        Vec::new()
     };
     for death in recorded {
         former.entry(death.message_id).or_default().push(death);

@@ -231,10 +231,8 @@ mod tests {
 
     #[test]
     fn a_shape_is_the_table_unless_it_lacks_a_column_that_is_read() {
-        let (old, new) = (
-            outbox_with(&["status", "error"]),
-            outbox_with(&["status", "coalesce_group"]),
-        );
+        let old = outbox_with(&["status", "error"]);
+        let new = outbox_with(&["status", "coalesce_group"]);
         let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
         assert_eq!(
             fit(grouped, &new, None),

@@ -57,10 +57,8 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [80, 80, 0, 0, 0]);
     // Rows have their state row whether they were inserted before or after the deploy.
-    let (inbox, states): (i64, i64) = (
-        db.scalar("SELECT count(*) FROM wh_inbox").await,
-        db.scalar("SELECT count(*) FROM wh_inbox_state").await,
-    );
+    let inbox: i64 = db.scalar("SELECT count(*) FROM wh_inbox").await;
+    let states: i64 = db.scalar("SELECT count(*) FROM wh_inbox_state").await;
     assert_eq!((inbox, states), (30, 30));
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 80).await;

@@ -121,12 +121,12 @@ async fn record_is_whole(db: &TestDatabase, items: i64) {
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
-    let (recorded, messages): (i64, i64) = (
-        db.scalar("SELECT count(*) FROM whizbang_operator.items")
-            .await,
-        db.scalar("SELECT count(DISTINCT message_id) FROM whizbang_operator.items")
-            .await,
-    );
+    let recorded: i64 = db
+        .scalar("SELECT count(*) FROM whizbang_operator.items")
+        .await;
+    let messages: i64 = db
+        .scalar("SELECT count(DISTINCT message_id) FROM whizbang_operator.items")
+        .await;
     assert_eq!((recorded, messages), (items, items));
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.members")

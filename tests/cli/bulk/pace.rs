@@ -151,13 +151,13 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
-    let (streams, rare): (i64, i64) = (
-        db.scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox").await,
-        db.scalar(
+    let streams: i64 = db
+        .scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox")
+        .await;
+    let rare: i64 = db.scalar(
             "SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3) AND error_text LIKE '%rare'",
         )
-        .await,
-    );
+        .await;
     assert_eq!((streams, rare), (6, 2));
     // Each is the first of its stream.
     let overtaken: i64 = db

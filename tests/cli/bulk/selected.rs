@@ -131,10 +131,8 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     };
     db.insert(Row::outbox().message_type("Bulk.Placed")).await;
     let other = db.insert(Row::outbox()).await.to_string();
-    let (by_id, by_filter) = (
-        statements(&["park", &other]),
-        statements(&["park", "--type", "Bulk.*"]),
-    );
+    let by_id = statements(&["park", &other]);
+    let by_filter = statements(&["park", "--type", "Bulk.*"]);
     assert!((6..=18).contains(&by_id.len()), "{by_id:#?}");
     assert!(
         by_filter.len() <= by_id.len() + 3,

@@ -31,7 +31,8 @@ on_every_era!(
 /// A stream with six outbox rows, of which the third is stuck, six projection rows and two inbox rows; and another.
 async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     let stream = Uuid::now_v7();
-    let (mut outbox, mut perspective) = (Vec::new(), Vec::new());
+    let mut outbox = Vec::new();
+    let mut perspective = Vec::new();
     for nth in 0..6 {
         let at = format!("-{}s", 100 - nth);
         let row = Row::outbox().stream(stream).at(&at);
@@ -67,7 +68,8 @@ async fn parked(db: &TestDatabase) -> i64 {
 
 async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     let (_, outbox, perspective) = fill(&db).await;
-    let (head, work) = (outbox[2].to_string(), perspective[4].to_string());
+    let head = outbox[2].to_string();
+    let work = perspective[4].to_string();
     let words = [
         "promote",
         &head,
@@ -323,7 +325,8 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
 
 async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
-    let (id, own) = (stream.to_string(), outbox[4].to_string());
+    let id = stream.to_string();
+    let own = outbox[4].to_string();
     program(&db, &["park", &own, "--yes"])
         .run()
         .expect_status(0);

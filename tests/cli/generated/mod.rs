@@ -153,7 +153,8 @@ fn a_flag_whose_values_are_known_offers_them() {
                 ["REASON", "STATUS", "STATE", "ACTION", "TABLE", "FORMAT"].contains(&&**name)
             }) {
                 seen += 1;
-                let (id, command) = (argument.get_id(), command.get_name());
+                let id = argument.get_id();
+                let command = command.get_name();
                 assert!(
                     argument.get_possible_values().len() > 1,
                     "{id} of {command} offers nothing"

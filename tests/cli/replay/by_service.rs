@@ -111,7 +111,8 @@ async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
     for age in ["-40m", "-30m", "-20m", "-10m"] {
         all.push(db.insert(Row::outbox().stream(stream).at(age)).await);
     }
-    let (third, second) = (promote(&db, all[2]), promote(&db, all[1]));
+    let third = promote(&db, all[2]);
+    let second = promote(&db, all[1]);
     done(&db, third, &[OUT_OF_ORDER]);
     let item = done(&db, second, &[OUT_OF_ORDER]);
     assert_eq!(item["after"]["placed"], "between");
@@ -122,7 +123,8 @@ async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
 }
 
 async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
-    let (stream, at) = (Uuid::now_v7(), "2026-12-01T10:00:00Z");
+    let stream = Uuid::now_v7();
+    let at = "2026-12-01T10:00:00Z";
     let mut all = Vec::new();
     for _ in 0..3 {
         all.push(db.insert(Row::outbox().stream(stream).at(at)).await);
@@ -133,7 +135,8 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
 }
 
 async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let id = db
         .insert(
@@ -180,7 +183,8 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
         let before = dead_letter(&db, letter).await;
         let mut hand_over = || {
             let output = replay(&db, letter, &[]).expect_status(0).json();
-            let (item, summary) = (&output["data"][0], &output["summary"]);
+            let item = &output["data"][0];
+            let summary = &output["summary"];
             assert_eq!(
                 (&item["result"], &item["code"]),
                 (&json!("pending"), &json!("handed-over")),
@@ -458,7 +462,8 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
 }
 
 async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDatabase) {
-    let (stream, ids) = (Uuid::now_v7(), [0; 4].map(|_| Uuid::now_v7()));
+    let stream = Uuid::now_v7();
+    let ids = [0; 4].map(|_| Uuid::now_v7());
     // Ids are made before their rows are stored.
     let stored = [ids[0], ids[2], ids[1], ids[3]];
     for (id, age) in stored.into_iter().zip(["-40m", "-30m", "-20m", "-10m"]) {
@@ -470,7 +475,8 @@ async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDat
 }
 
 async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let letter = db
         .insert(DeadLetter::outbox().source(event).stream(stream))
@@ -609,7 +615,8 @@ async fn the_partition_is_that_of_the_service(db: TestDatabase) {
         )
         .await;
     }
-    let (stream, message) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let message = Uuid::now_v7();
     let letter = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;

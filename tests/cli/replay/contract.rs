@@ -40,7 +40,8 @@ async fn recover(db: &TestDatabase, id: Uuid) {
 }
 
 async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
-    let (ours, theirs) = (dead_letter(db, id).await, dead_letter(other, id).await);
+    let ours = dead_letter(db, id).await;
+    let theirs = dead_letter(other, id).await;
     if db.era() >= Era::E {
         // We filled in our dead letter so that the service's function could use it.
         let mut differing = differing(&ours, &theirs);
@@ -63,7 +64,8 @@ fn differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
 
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     // Avoid the first partition, which a recovered row gets anyway.
-    let (message, stream) = (Uuid::now_v7(), Uuid::from_u128(0x5e71ce));
+    let message = Uuid::now_v7();
+    let stream = Uuid::from_u128(0x5e71ce);
     let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(stream)).await;
     done(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
@@ -106,10 +108,8 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     done(&db, id, &[]);
     recover(&other, id).await;
-    let (mut ours, theirs) = (
-        inbox_row(&db, message).await,
-        inbox_row(&other, message).await,
-    );
+    let mut ours = inbox_row(&db, message).await;
+    let theirs = inbox_row(&other, message).await;
     // Each database is a service of its own, which the trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
     let told = [
@@ -128,7 +128,9 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
 }
 
 async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
-    let (item, stream, event) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
+    let item = Uuid::now_v7();
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     let letter = DeadLetter::perspective()
         .source(item)
         .stream(stream)

@@ -34,7 +34,8 @@ async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
             1 => (3, "System.Text.Json.JsonException: bad total"),
             _ => (2, "System.TimeoutException: no answer"),
         };
-        let (letter, id) = (Uuid::now_v7(), message.id);
+        let letter = Uuid::now_v7();
+        let id = message.id;
         db.execute(&format!(
             "SELECT move_to_dead_letters('{letter}', 'wh_outbox', '{id}', {reason}, '{error}', NULL, 'b1')"
         ))

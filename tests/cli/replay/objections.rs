@@ -193,7 +193,8 @@ async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase)
 async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
-        let (letter, message) = (|| table.dead_letter().stream(Uuid::nil()), Uuid::now_v7());
+        let letter = || table.dead_letter().stream(Uuid::nil());
+        let message = Uuid::now_v7();
         let older = db
             .insert(letter().source(message).at("-2h").generation("1.0"))
             .await;
@@ -264,7 +265,8 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
 async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
-        let (id, letter) = (work.key(), table.dead_letter().source(work.key()));
+        let id = work.key();
+        let letter = table.dead_letter().source(work.key());
         db.insert(work).await;
         let letter = db.insert(letter).await;
         let output = replay(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(6);
@@ -276,7 +278,8 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
 }
 
 async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let holder = db
         .insert(Row::perspective_event().stream(stream).event(event))
@@ -295,7 +298,8 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
 }
 
 async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let letter = db
         .insert(DeadLetter::perspective().stream(Uuid::nil()).event(event))
@@ -470,7 +474,8 @@ async fn second_service(db: &TestDatabase) {
 
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
     // The length limits of the work tables. Dead letters have none.
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     for (table, column, limit) in [
         // Its envelope type, which is built around it, has to fit as well.
@@ -579,7 +584,8 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
 
 async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     second_service(&db).await;
-    let (message, mover) = (Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let mover = Uuid::now_v7();
     db.execute(&format!(
         "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name, process_id, started_at, last_heartbeat_at)
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
@@ -722,7 +728,8 @@ async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
 
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(
         Row::stored_event(stream, 1)
             .id(event)

@@ -33,7 +33,8 @@ async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
 
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     let item = refused(&db, letter, &[], "out-of-order");
@@ -45,7 +46,8 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
 }
 
 async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
-    let ([first, second, third], stream) = (ids(), Uuid::now_v7());
+    let [first, second, third] = ids();
+    let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::outbox().id(second).stream(stream)).await;
@@ -59,7 +61,8 @@ async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
 }
 
 async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
@@ -75,7 +78,8 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
 
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::gone_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
@@ -105,7 +109,8 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
 
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     // A recovered row is not flagged as an event, but the event store has it.
     db.insert(Row::stored_event(stream, 2).id(second)).await;
@@ -180,7 +185,8 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
 
 async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
     let letter = db
@@ -192,7 +198,8 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
 }
 
 async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
-    let ([first, second], stream) = (ids(), Uuid::now_v7());
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(first))).await;
     let letter = db

@@ -146,7 +146,8 @@ async fn the_service_does_not_recover_what_an_operator_replays(db: TestDatabase)
 }
 
 async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
@@ -194,7 +195,8 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
 }
 
 async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
-    let (bad, good) = (Uuid::now_v7(), Uuid::now_v7());
+    let bad = Uuid::now_v7();
+    let good = Uuid::now_v7();
     let bad_letter = db.insert(DeadLetter::outbox().source(bad)).await;
     let good_letter = db.insert(DeadLetter::outbox().source(good)).await;
     db.execute(&format!(

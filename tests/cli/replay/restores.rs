@@ -113,7 +113,8 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
 }
 
 async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let row_in = Row::perspective_event()
         .stream(stream)
@@ -170,7 +171,8 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
     let mut screens = Screens::per_era();
     let mut kept = Vec::new();
     for table in WorkTable::replayed(db.era()) {
-        let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+        let stream = Uuid::now_v7();
+        let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
         let row = || table.row().id(Uuid::now_v7()).stream(stream).event(event);
         kept.push(row().parked());
@@ -245,7 +247,8 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
         }
     }
     // From the event store, where nothing of ours was there before.
-    let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(message)).await;
     db.execute(&format!(
         "UPDATE wh_event_store SET scope = 'null' WHERE event_id = '{message}'"
@@ -264,7 +267,8 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let stream = Uuid::now_v7();
     let event = Row::stored_event(stream, 1)
         .id(message)
         .scope(json!({"t": "acme", "u": "u-7001"}));
@@ -292,7 +296,8 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
 async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table() {
     let db = TestDatabase::new(Era::C).await;
     let whole = json!({"p": {"from": "the store"}, "h": []});
-    let (moved, inline) = (Uuid::now_v7(), Uuid::now_v7());
+    let moved = Uuid::now_v7();
+    let inline = Uuid::now_v7();
     let mut letters = Vec::new();
     for message in [moved, inline] {
         let stream = Uuid::now_v7();
@@ -347,10 +352,8 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
             .source(Uuid::now_v7())
             .message_type(name)
     };
-    let (event, unknown) = (
-        db.insert(letter(MESSAGE_TYPE)).await,
-        db.insert(letter("Shop.Ship, Shop")).await,
-    );
+    let event = db.insert(letter(MESSAGE_TYPE)).await;
+    let unknown = db.insert(letter("Shop.Ship, Shop")).await;
     let replayed = done(&db, event, &[]);
     assert_eq!(replayed["after"]["inferred"], json!(["flags", "is_event"]));
     screens.add_text("warnings", &replayed["warnings"]);

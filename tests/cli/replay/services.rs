@@ -35,7 +35,8 @@ async fn two_services(db: &TestDatabase) {
 
 /// Inserts and promotes a message in one service. Returns the message and its dead letter.
 async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid, Uuid) {
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let message = db.insert(table.row().stream(stream).event(event)).await;
     if schema == BILLING {

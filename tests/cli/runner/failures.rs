@@ -476,9 +476,10 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         )
         .await;
         let first = team.start_runner().await;
-        let command = match needs_approval {
-            true => team.change(&["operation", "apply", &team.approved_compensation(&id).await]),
-            false => team.change(&["saga", "compensate", &id, "--again"]),
+        let command = if needs_approval {
+            team.change(&["operation", "apply", &team.approved_compensation(&id).await])
+        } else {
+            team.change(&["saga", "compensate", &id, "--again"])
         };
         let command = command.args(["--yes"]);
         let requester = command.spawn();

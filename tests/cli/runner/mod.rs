@@ -267,7 +267,8 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
         .insert(Row::outbox().stream(stream).failed("timeout"))
         .await
         .to_string();
-    let (letter, stream) = (team.dead_letters(1).await.remove(0), stream.to_string());
+    let letter = team.dead_letters(1).await.remove(0);
+    let stream = stream.to_string();
     let changes: [&[&str]; 9] = [
         &["park", &row],
         &["park", "--error-contains", "timeout", "--expect", "1"],
@@ -500,7 +501,8 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
             .to_owned()
     };
     let direct = plan(Whizbang::new(&team.db).env("WHIZBANG_REASON", "INC-1"));
-    let (cancelled, applied) = (plan(team.change(&[])), plan(team.change(&[])));
+    let cancelled = plan(team.change(&[]));
+    let applied = plan(team.change(&[]));
     team.request(&["operation", "apply", &direct])
         .expect_status(9);
     team.request(&["operation", "cancel", &direct])
@@ -585,7 +587,8 @@ async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
         terminal.expect("[y/N]");
         terminal
     };
-    let (mut stale, state) = (compensate(), "SELECT state FROM checkouts");
+    let mut stale = compensate();
+    let state = "SELECT state FROM checkouts";
     team.db
         .execute("UPDATE checkouts SET state = 'COMPLETED', version = version + 1")
         .await;

@@ -30,9 +30,11 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let _runner = team.start_runner().await;
     let id = team.dead_letters(1).await.remove(0);
     let folder = tempfile::tempdir().unwrap();
-    let (list, written) = (folder.path().join("ids"), folder.path().join("written"));
+    let list = folder.path().join("ids");
+    let written = folder.path().join("written");
     std::fs::write(&list, &id).unwrap();
-    let (list, written) = (list.to_str().unwrap(), written.to_str().unwrap());
+    let list = list.to_str().unwrap();
+    let written = written.to_str().unwrap();
     let hold = |more: &str| json!({"words": ["dlq", "hold", "--reason=r", more, "--", id]});
     let refused = [
         hold("--break-glass"),
@@ -89,7 +91,8 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
         .run()
         .expect_status(0)
         .stdout;
-    let (id, urn) = (plan.trim(), format!("urn:uuid:{}", plan.trim()));
+    let id = plan.trim();
+    let urn = format!("urn:uuid:{}", plan.trim());
     for words in [
         json!(["operation", "apply", "--", urn]),
         json!(["operation", "apply", id, "--"]),

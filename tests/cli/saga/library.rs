@@ -25,7 +25,8 @@ async fn create_tables(db: &TestDatabase) {
 }
 
 async fn document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uuid {
-    let (id, data) = (Uuid::now_v7(), data.to_string().replace('\'', "''"));
+    let id = Uuid::now_v7();
+    let data = data.to_string().replace('\'', "''");
     db.execute(&format!("INSERT INTO orders_svc.{table} VALUES ('{id}', '{data}', now() - interval '5h', now() - interval '{age}')")).await;
     id
 }
@@ -78,15 +79,11 @@ fn rows(output: Output) -> Vec<Value> {
 async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
     create_tables(&db).await;
     db.insert(Row::live_instance()).await;
-    let (slow, motionless, unwatched) = (
-        saga(&db, json!(1), "4h").await,
-        saga(&db, json!("Running"), "2h").await,
-        saga(&db, json!(1), "6m").await,
-    );
-    let (claimed, marked) = (
-        saga(&db, json!(1), "1m").await,
-        saga(&db, json!(6), "2m").await,
-    );
+    let slow = saga(&db, json!(1), "4h").await;
+    let motionless = saga(&db, json!("Running"), "2h").await;
+    let unwatched = saga(&db, json!(1), "6m").await;
+    let claimed = saga(&db, json!(1), "1m").await;
+    let marked = saga(&db, json!(6), "2m").await;
     item(&db, slow, json!(2), "1m").await;
     let waiting = tick(&db, slow).await.to_string();
     tick(&db, motionless).await;
@@ -224,14 +221,10 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
 async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
-    let (ended, running) = (
-        saga(&db, json!(3), "1h").await,
-        saga(&db, json!(1), "1m").await,
-    );
-    let (of_ended, of_running) = (
-        item(&db, ended, json!(3), "1h").await,
-        item(&db, running, json!(1), "1m").await,
-    );
+    let ended = saga(&db, json!(3), "1h").await;
+    let running = saga(&db, json!(1), "1m").await;
+    let of_ended = item(&db, ended, json!(3), "1h").await;
+    let of_running = item(&db, running, json!(1), "1m").await;
     let late = db
         .insert(DeadLetter::outbox().stream(of_ended))
         .await

@@ -48,7 +48,8 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         expected[2..3],
         "when the last one began is not known"
     );
-    let (mut paged, mut after) = (Vec::new(), None::<String>);
+    let mut paged = Vec::new();
+    let mut after = None::<String>;
     while paged.len() < 4 {
         let mut args = vec!["list", "--limit", "1", "-o", "json"];
         args.extend(after.iter().flat_map(|cursor| ["--after", cursor.as_str()]));

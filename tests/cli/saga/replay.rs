@@ -209,10 +209,8 @@ async fn a_metadata_path_also_identifies_the_saga() {
     .await;
     let config = format!("{CONFIG}messages = \"metadata.returnId\"\n");
     let of = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
-    let (closed, open) = (
-        db.insert(of("R-1")).await.to_string(),
-        db.insert(of("R-2")).await.to_string(),
-    );
+    let closed = db.insert(of("R-1")).await.to_string();
+    let open = db.insert(of("R-2")).await.to_string();
     assert_eq!(
         code(&replay(&db, &config, &[&closed]).expect_status(6)),
         "saga-closed"

@@ -63,10 +63,8 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     let mut found = tests(&rows(&output));
     // These two began to be stuck at about the same time.
     found[1..3].sort();
-    let (mut expected, mut found): (Vec<_>, Vec<_>) = (
-        expected.map(|(id, tests)| (id, tests.to_owned())).to_vec(),
-        found,
-    );
+    let mut expected: Vec<_> = expected.map(|(id, tests)| (id, tests.to_owned())).to_vec();
+    let mut found: Vec<_> = found;
     expected.sort();
     assert_eq!(found[0].0, checkout_id(4), "longest first");
     found.sort();

@@ -151,7 +151,8 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
 }
 
 async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
-    let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let other = Uuid::now_v7();
     for (stream, order) in [(stream, "4712"), (other, "4713")] {
         db.insert(Row::outbox().stream(stream).at("-9m").parked())
             .await;

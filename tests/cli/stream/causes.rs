@@ -22,10 +22,8 @@ on_every_era!(
 );
 
 async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
-    let (live, gone) = (
-        db.insert(Row::live_instance()).await,
-        db.insert(Row::gone_instance()).await,
-    );
+    let live = db.insert(Row::live_instance()).await;
+    let gone = db.insert(Row::gone_instance()).await;
     for (holder, cause) in [
         (live, "dead-lease-instance-alive"),
         (gone, "dead-lease-not-reclaimed"),
@@ -126,7 +124,8 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
 // The occurrence never ran, so it neither failed nor was parked by the service.
 async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
+    let stream = Uuid::now_v7();
+    let schedule = db.insert(Row::schedule(1)).await;
     let head = db
         .insert(
             Row::outbox()

@@ -81,7 +81,8 @@ fn told(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
 async fn messages_that_wait_for_their_commit_sequence_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(
         Row::stored_event(stream, 1)
             .id(event)

@@ -110,7 +110,8 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let other = Uuid::now_v7();
     let odd = db
         .insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;
@@ -195,7 +196,8 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
         &["stream", "blocked"][..],
         &["stream", "show", &stream.to_string()],
     ] {
-        let (mut seen, mut after) = (BTreeSet::new(), None::<String>);
+        let mut seen = BTreeSet::new();
+        let mut after = None::<String>;
         loop {
             let mut words = [command, &["--limit", "1"]].concat();
             words.extend(
@@ -221,7 +223,8 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
 }
 
 async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDatabase) {
-    let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
+    let stream = Uuid::now_v7();
+    let schedule = db.insert(Row::schedule(1)).await;
     let metadata = json!({"ScheduleId": schedule, "DeliveryGuarantee": 1});
     let occurrence = |at: &str| {
         Row::outbox()

@@ -33,7 +33,8 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
     let head = db
         .insert(row("-8m").parked().failed("boom\n at X").attempts(3))
         .await;
-    let (third, fourth) = (db.insert(row("-7m")).await, db.insert(row("-6m")).await);
+    let third = db.insert(row("-7m")).await;
+    let fourth = db.insert(row("-6m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
@@ -168,7 +169,8 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
 
 async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let (stream, at) = (Uuid::now_v7(), crate::support::row::time("-5m"));
+    let stream = Uuid::now_v7();
+    let at = crate::support::row::time("-5m");
     db.insert(Row::outbox().stream(stream).at(&at).parked())
         .await;
     let twin = db.insert(Row::outbox().stream(stream).at(&at)).await;

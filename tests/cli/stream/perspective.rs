@@ -23,7 +23,8 @@ on_every_era!(
 
 async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let (stream, gone) = (Uuid::now_v7(), db.insert(Row::gone_instance()).await);
+    let stream = Uuid::now_v7();
+    let gone = db.insert(Row::gone_instance()).await;
     let row = Row::perspective_event;
     let ids = items(&db, stream, vec![row().leased_by(gone, "4h"), row(), row()]).await;
     let lane = lane(&db, stream, WorkTable::Perspective);
@@ -129,7 +130,8 @@ async fn a_finished_projection_row_with_a_later_schedule_blocks(db: TestDatabase
 
 async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
-    let (stream, gone) = (Uuid::now_v7(), db.insert(Row::gone_instance()).await);
+    let stream = Uuid::now_v7();
+    let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::active_stream(stream, Some(gone))).await;
     items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
     let lane = lane(&db, stream, WorkTable::Perspective);

@@ -22,7 +22,8 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
     let first = db
         .insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;
-    let (dead, last) = (Uuid::now_v7(), Uuid::now_v7());
+    let dead = Uuid::now_v7();
+    let last = Uuid::now_v7();
     db.insert(
         Row::outbox()
             .id(last)

@@ -109,7 +109,8 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     let execute = format!(
         "GRANT EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live(p_instance_id uuid) TO \"{role}\""
     );
-    let (others, grants) = (grants.stdout.replace(&execute, "--"), grants.stdout);
+    let others = grants.stdout.replace(&execute, "--");
+    let grants = grants.stdout;
     assert!(grants.contains(&execute), "{grants}");
     let look = || {
         Whizbang::new(&db)

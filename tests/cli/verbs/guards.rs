@@ -308,7 +308,8 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
 
 async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
     let mut screens = Screens::new();
-    let (id, unknown) = (db.insert(Row::outbox()).await, Uuid::now_v7());
+    let id = db.insert(Row::outbox()).await;
+    let unknown = Uuid::now_v7();
     let output = change(
         &db,
         3,

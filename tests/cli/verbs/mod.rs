@@ -66,7 +66,8 @@ fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
 
 /// A column of a work row, as text; none for NULL.
 async fn state(db: &TestDatabase, table: WorkTable, id: Uuid, column: &str) -> Option<String> {
-    let (name, key) = (state_table(db, table), table.key());
+    let name = state_table(db, table);
+    let key = table.key();
     db.scalar(&format!(
         "SELECT {column}::text FROM {name} WHERE {key} = '{id}'"
     ))

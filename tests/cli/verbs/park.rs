@@ -300,14 +300,16 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
     ];
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         for ending in endings {
-            let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+            let stream = Uuid::now_v7();
+            let event = Uuid::now_v7();
             db.insert(Row::stored_event(stream, 1).id(event)).await;
             let row = table.row().stream(stream).event(event).scheduled_in("1h");
             let id = db.insert(row).await;
             change(&db, 0, &["park", &text(id), "--actor", "ada"]);
             for verb in ending {
                 if *verb == ["worker"] {
-                    let (name, key) = (table.name(), table.key());
+                    let name = table.name();
+                    let key = table.key();
                     db.execute(&format!(
                         "UPDATE {name} SET attempts = attempts + 1 WHERE {key} = '{id}'"
                     ))
@@ -317,7 +319,8 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
                 }
             }
             // Then somebody else parks it, by other means.
-            let (name, key) = (table.name(), table.key());
+            let name = table.name();
+            let key = table.key();
             db.execute(&format!(
                 "UPDATE {name} SET scheduled_for = 'infinity' WHERE {key} = '{id}'"
             ))

@@ -414,10 +414,8 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
 
 async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     generation(&db).await;
-    let (good, bad) = (
-        db.insert(Row::outbox()).await,
-        db.insert(Row::outbox().failed(ERROR)).await,
-    );
+    let good = db.insert(Row::outbox()).await;
+    let bad = db.insert(Row::outbox().failed(ERROR)).await;
     let raising = db.insert(Row::outbox()).await;
     db.execute(&format!(
         "ALTER FUNCTION move_to_dead_letters RENAME TO really_move;
@@ -578,7 +576,8 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     let mut screens = Screens::per_era();
     generation(&db).await;
-    let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
+    let stream = Uuid::now_v7();
+    let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     let row = || Row::perspective_event().attempts(3);
     let good = db.insert(row().stream(stream).event(event)).await;

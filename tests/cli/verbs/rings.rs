@@ -66,10 +66,8 @@ fn word(table: WorkTable) -> String {
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let mut screens = Screens::per_era();
-    let (owner, other) = (
-        db.insert(live_instance()).await,
-        db.insert(live_instance()).await,
-    );
+    let owner = db.insert(live_instance()).await;
+    let other = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
     let mut bells = Bells::of(&db, &[owner, other]).await;
     let verbs: [&[&str]; 4] = [

@@ -106,10 +106,8 @@ async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDataba
 }
 
 async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
-    let (held, free) = (
-        db.insert(Row::outbox()).await,
-        db.insert(Row::outbox()).await,
-    );
+    let held = db.insert(Row::outbox()).await;
+    let free = db.insert(Row::outbox()).await;
     let mut worker = db.connect().await;
     let mut transaction = worker.begin().await.unwrap();
     transaction

@@ -343,7 +343,8 @@ impl Planner<'_> {
 
     /// Places the accepted outbox rows of each stream in id order, then sets the effect and warnings of every item.
     fn place(&self, planned: &mut [Planned<Item>]) {
-        let (overrides, again) = (self.options.overrides.given(), self.options.overrides.again);
+        let overrides = self.options.overrides.given();
+        let again = self.options.overrides.again;
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
             let goes_in = item.objections.iter().all(|objection| {
@@ -372,7 +373,8 @@ impl Planner<'_> {
             let places = place(&unplaced, self.now, self.options.at_tail);
             for (index, (place, position)) in indexes.into_iter().zip(places) {
                 if let Some(item) = &mut planned[index].facts {
-                    (item.facts.place, item.facts.position) = (place, position);
+                    item.facts.place = place;
+                    item.facts.position = position;
                 }
             }
         }

@@ -412,7 +412,8 @@ impl Replaying {
                 .observed
                 .extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
         }
-        let (mut given_up, mut replayed) = (Vec::new(), Vec::new());
+        let mut given_up = Vec::new();
+        let mut replayed = Vec::new();
         for choice in members.iter().map(|item| &item.facts.choice) {
             for other in &choice.others {
                 given_up.push(other.letter.dead_letter_id);

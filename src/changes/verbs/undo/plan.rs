@@ -243,7 +243,8 @@ async fn warn_of_what_stays(
             .map(|item| item.done.ordinal)
             .collect()
     };
-    let (outbox, projections) = (of(WorkTable::Outbox), of(WorkTable::Perspective));
+    let outbox = of(WorkTable::Outbox);
+    let projections = of(WorkTable::Perspective);
     let added = undo::events_added(tx, operation, &outbox).await?;
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
     for item in planned {
@@ -429,7 +430,8 @@ fn moved_on(
 }
 
 fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options) -> String {
-    let (action, table) = (options.action.name(), table.name());
+    let action = options.action.name();
+    let table = table.name();
     match options.method {
         UndoMethod::Row => {
             let schedule = match done.row.as_ref().and_then(|row| row.scheduled_for) {

@@ -303,7 +303,8 @@ async fn lock(
     letters: &[Uuid],
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let (mut locked, mut left) = (BTreeSet::new(), BTreeSet::new());
+    let mut locked = BTreeSet::new();
+    let mut left = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> = rows
             .iter()

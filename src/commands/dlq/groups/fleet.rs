@@ -62,10 +62,8 @@ impl ByError {
         }
         let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
         groups.sort_by_key(|group| Reverse(group.count()));
-        let (all, total) = (
-            groups.len(),
-            groups.iter().map(FleetGroup::count).sum::<i64>(),
-        );
+        let all = groups.len();
+        let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         groups.truncate(self.groups.limit as usize);
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(all)),

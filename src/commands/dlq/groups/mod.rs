@@ -44,7 +44,8 @@ type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 impl ByError {
     /// Groups dead letters by error signature, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let (limit, with_work) = (self.groups.limit, self.work);
+        let limit = self.groups.limit;
+        let with_work = self.work;
         let layout = context.console.layout();
         let verdicts = layout.shown(&KIND)?.needs(Lookup::Verdict);
         let short = layout.is_for_people() && !layout.wide;
@@ -52,7 +53,10 @@ impl ByError {
         let filter = self.filter.clone().filter(&context.settings)?;
         let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
         context.adopt_server_clock();
-        let (mut groups, mut total, mut shown, mut rows) = (0, 0, 0, Vec::new());
+        let mut groups = 0;
+        let mut total = 0;
+        let mut shown = 0;
+        let mut rows = Vec::new();
         let first = homes
             .iter()
             .find(|(_, (found, _))| !found.groups.is_empty());
@@ -66,7 +70,8 @@ impl ByError {
         let needs_decision: i64 = each.map(|group| group.needs_decision).sum();
         for (home, (found, work)) in homes {
             let (mut lines, all) = lines(found.groups, work, found.group_count, short);
-            (groups, total) = (groups + all, total + found.total);
+            groups = groups + all;
+            total = total + found.total;
             lines.truncate(limit as usize);
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
             rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
@@ -80,18 +85,19 @@ impl ByError {
             context.console.mention_more_groups(groups - shown);
         }
         if needs_decision > 0 && shown == groups {
-            context.console.note(&match needs_decision == total
-                && context.store.left_out().is_empty()
-            {
-                true => format!(
-                    "{} a decision",
-                    counted(total, "dead letter needs", "dead letters need")
-                ),
-                false => format!(
-                    "{} a decision, out of {total}",
-                    counted(needs_decision, "dead letter needs", "dead letters need")
-                ),
-            });
+            context.console.note(
+                &if needs_decision == total && context.store.left_out().is_empty() {
+                    format!(
+                        "{} a decision",
+                        counted(total, "dead letter needs", "dead letters need")
+                    )
+                } else {
+                    format!(
+                        "{} a decision, out of {total}",
+                        counted(needs_decision, "dead letter needs", "dead letters need")
+                    )
+                },
+            );
         }
         filter
             .messages

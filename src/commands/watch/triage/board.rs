@@ -80,7 +80,8 @@ pub struct Board {
 impl Board {
     pub fn new(title: String, vitals: Vitals) -> Self {
         let (first, opened, mode, input, reason, report, notice, trouble) = Default::default();
-        let (is_production, read_only) = (false, false);
+        let is_production = false;
+        let read_only = false;
         Self {
             title,
             is_production,
@@ -233,7 +234,8 @@ impl Board {
             KeyCode::Tab => self.mode = Mode::Details(0),
             KeyCode::Char('/') => {
                 page.set_filter("");
-                (self.input, self.mode) = (Input::default(), Mode::Filter);
+                self.input = Input::default();
+                self.mode = Mode::Filter;
             }
             KeyCode::Char(':') => {
                 (self.input, self.mode) = (self.chosen().default_command().into(), Mode::Command)

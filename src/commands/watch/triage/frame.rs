@@ -98,7 +98,8 @@ fn plain(text: &str) -> Text<'static> {
 
 /// Fills a line with two texts, and truncates the left one if they don't fit.
 fn left_and_right(left: &str, right: &str, width: u16) -> String {
-    let (left, right) = (escape_terminal(left), escape_terminal(right));
+    let left = escape_terminal(left);
+    let right = escape_terminal(right);
     let room = usize::from(width).saturating_sub(right.width() + usize::from(!right.is_empty()));
     let left = truncate_width(&left, room);
     format!(
@@ -136,7 +137,9 @@ fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
 fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
     let page = board.page();
     let lines = page.lines();
-    let (mut texts, mut selected, mut band) = (Vec::new(), 0, None);
+    let mut texts = Vec::new();
+    let mut selected = 0;
+    let mut band = None;
     let has_problems = page
         .sections
         .iter()
@@ -205,7 +208,8 @@ fn row(
     now: Instant,
     width: u16,
 ) -> Text<'static> {
-    let (row, section) = (line.row(), line.section);
+    let row = line.row();
+    let section = line.section;
     let indent = match (line.row, row.marked) {
         (None, _) => "",
         (Some(_), true) => "* ",
@@ -411,7 +415,8 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
         lines.push(typed(board, &prompt, width).0);
         return lines;
     }
-    let (page, chosen) = (board.page(), board.chosen());
+    let page = board.page();
+    let chosen = board.chosen();
     let offers = chosen
         .offers()
         .filter(|(_, offer)| !board.read_only || is_read_only(&offer.command));

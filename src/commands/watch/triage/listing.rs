@@ -239,10 +239,8 @@ fn group(group: Group) -> Row {
 }
 
 fn message(row: Fields<'_>) -> Row {
-    let (id, table) = (
-        row.text("message_id").to_owned(),
-        row.text("table").to_owned(),
-    );
+    let id = row.text("message_id").to_owned();
+    let table = row.text("table").to_owned();
     Row {
         id: format!("{table} {id}"),
         text: row.summary(),
@@ -265,7 +263,8 @@ fn dead_letter(row: Fields<'_>) -> Row {
 }
 
 fn saga(row: Fields<'_>, compensation_failed: bool) -> Row {
-    let (name, id) = (row.text("saga").to_owned(), row.text("saga_id").to_owned());
+    let name = row.text("saga").to_owned();
+    let id = row.text("saga_id").to_owned();
     Row {
         id: format!("{name} {id}"),
         text: format!("{name} {}  {id}", row.text("state")),

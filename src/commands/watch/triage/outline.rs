@@ -45,9 +45,10 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             postponed.text,
             about,
         );
-        let opens = match postponed.acknowledged {
-            true => Listing::of_check(postponed.check),
-            false => Some(Listing::Groups("held-by-operator")),
+        let opens = if postponed.acknowledged {
+            Listing::of_check(postponed.check)
+        } else {
+            Some(Listing::Groups("held-by-operator"))
         };
         sections.push(Section::new(Band::OnHold, Row { opens, ..heading }));
     }

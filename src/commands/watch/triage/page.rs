@@ -76,7 +76,8 @@ impl Page {
             };
             let known = &mut self.sections[at];
             known.is_current &= known.heading.text == section.heading.text;
-            (known.heading, known.critical) = (section.heading, section.critical);
+            known.heading = section.heading;
+            known.critical = section.critical;
             next = next.max(at + 1);
         }
         self.sections.sort_by_key(|section| section.band);
@@ -245,9 +246,10 @@ impl Page {
             .into_iter()
             .filter(|line| line.row().target.combines_with(&first.target));
         let mut marked: Vec<Place> = kept.map(Line::place).collect();
-        match covered.iter().all(|line| line.row().marked) {
-            true => marked.retain(|place| covered.iter().all(|line| line.place() != *place)),
-            false => marked.extend(covered.into_iter().map(Line::place)),
+        if covered.iter().all(|line| line.row().marked) {
+            marked.retain(|place| covered.iter().all(|line| line.place() != *place))
+        } else {
+            marked.extend(covered.into_iter().map(Line::place))
         }
         self.set_marks(&marked);
         true
@@ -268,10 +270,8 @@ impl Page {
 
     /// What a key acts on: the marked rows, or else the selection.
     pub fn chosen(&self) -> Chosen<'_> {
-        let (marked, selection) = (
-            self.marked(),
-            self.selection().filter(|line| !line.row().gone),
-        );
+        let marked = self.marked();
+        let selection = self.selection().filter(|line| !line.row().gone);
         let is_heading = marked.is_empty() && selection.is_some_and(|line| line.row.is_none());
         let check = selection
             .filter(|_| marked.is_empty())

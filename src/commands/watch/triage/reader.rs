@@ -116,7 +116,8 @@ impl<'c> Background<'c> {
             return std::future::pending().await;
         };
         let (reader, answer, took) = busy.await;
-        (self.idle, self.busy) = (Some(reader), None);
+        self.idle = Some(reader);
+        self.busy = None;
         (answer, took)
     }
 }
@@ -261,10 +262,8 @@ impl Reader<'_> {
     }
 
     async fn operations(&mut self, argv: &[String], since: Instant) -> Result<Vec<Operation>> {
-        let (actor, argv) = (
-            self.context.actor()?.name,
-            redact_argv(argv, &self.context.settings.redactor()),
-        );
+        let actor = self.context.actor()?.name;
+        let argv = redact_argv(argv, &self.context.settings.redactor());
         let filter = OperationFilter {
             since: Some(Bound::at(since)),
             ..OperationFilter::default()
@@ -308,11 +307,9 @@ fn diagnosis(report: &Value) -> Vec<String> {
 }
 
 fn remedy(remedy: &Value) -> Option<String> {
-    let (name, effect, command) = (
-        remedy["remedy"].as_str()?,
-        remedy["effect"].as_str()?,
-        remedy["command"].as_str()?,
-    );
+    let name = remedy["remedy"].as_str()?;
+    let effect = remedy["effect"].as_str()?;
+    let command = remedy["command"].as_str()?;
     let usual = Command::new(format!("{name} --table")).line();
     let flags: Vec<&str> = command
         .split(' ')

@@ -47,7 +47,8 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     context.store.forbid_prompts();
     let mut board = new_board(context, &sample, options.read_only);
     let mut console = Console::recording(context.console.layout().clone(), Vec::new());
-    let (launcher, progress) = (Launcher::of(context), context.store.progress());
+    let launcher = Launcher::of(context);
+    let progress = context.store.progress();
     let mut session = Session {
         background: Background::new(context.hand_over(&mut console), options.checks),
         pace: Pace::new(options.every, begun),
@@ -81,7 +82,8 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
 }
 
 fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
-    let (settings, now) = (&context.settings, sample.vitals.now);
+    let settings = &context.settings;
+    let now = sample.vitals.now;
     let environment = settings
         .environment_name()
         .map(|name| format!(" ({name})"))
@@ -294,7 +296,8 @@ impl Session<'_, '_> {
     }
 
     fn show_sample(&mut self) {
-        let (sample, board) = (&self.sample, &mut *self.board);
+        let sample = &self.sample;
+        let board = &mut *self.board;
         let service = &sample.vitals;
         if board.trouble.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
             self.listed_at = Clock::now();

@@ -128,7 +128,9 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
 
 #[test]
 fn each_key_builds_the_command_for_its_rows() {
-    let (one, two, plan) = (id(1), id(2), id(9));
+    let one = id(1);
+    let two = id(2);
+    let plan = id(9);
     let open = "--status needs-decision";
     for (keys, command) in [
         ("jd", format!("promote {one} --table outbox")),

@@ -357,7 +357,8 @@ pub fn judge(
     let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
         replies.iter().partition(is_expected);
     let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
-    let (undone, mut remains) = (names(good), names(bad));
+    let undone = names(good);
+    let mut remains = names(bad);
     // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other
     // way.
     let contrary = match repair {

@@ -101,7 +101,8 @@ fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
     use State::{CompensationFailed, Done, Failed, Made, Unknown};
     let failed = || Effect::Failed("exit 1".to_owned());
     let unknown = || Effect::Unknown("killed".to_owned());
-    let (end, running) = (Standing::Failed, Standing::Running);
+    let end = Standing::Failed;
+    let running = Standing::Running;
     for (repair, effect, standing, answers, late, expected) in [
         (
             Repair::Compensate,
@@ -253,7 +254,8 @@ fn a_failed_compensation_says_what_was_undone_and_what_remains() {
 #[test]
 fn a_repair_key_is_stable_and_unique() {
     let key = |saga: &str, id: &str, repair| {
-        let (service, invariant) = ("orders".to_owned(), "paid".to_owned());
+        let service = "orders".to_owned();
+        let invariant = "paid".to_owned();
         Key {
             service,
             saga: saga.to_owned(),

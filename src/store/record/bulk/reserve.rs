@@ -45,7 +45,8 @@ impl Store {
     /// Reserves a planned operation's dead letters in audited batches, and returns their number. After a failure, those
     /// already reserved stay so until the operation ends.
     pub async fn reserve(&mut self, request: &Request, by: &Attribution) -> Result<usize> {
-        let (mut from, mut held) = (i32::MIN, 0);
+        let mut from = i32::MIN;
+        let mut held = 0;
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
                 tx.require_usable_schema().await?;

@@ -294,7 +294,8 @@ impl Store {
     /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if another run outlasts
     /// the lock timeout.
     pub async fn migrate(&mut self, request: &Request, with_service: bool) -> Result<Settled> {
-        let (limits, progress) = (self.limits(), self.progress());
+        let limits = self.limits();
+        let progress = self.progress();
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
         let search_path = &self.target().search_path.clone();
@@ -329,9 +330,10 @@ impl Store {
         tx.flush("begin a transaction").await?;
         let status = status(&mut tx).await?;
         status.require_known()?;
-        let stand_alone = match with_service {
-            true => Some(stand_alone(&mut tx, service, &status).await?),
-            false => None,
+        let stand_alone = if with_service {
+            Some(stand_alone(&mut tx, service, &status).await?)
+        } else {
+            None
         };
         let outcomes = migrate_in(&mut transaction, &status, stand_alone.as_ref())
             .await
@@ -420,14 +422,15 @@ async fn migrate_in(
     }
     outcomes.extend(pending.into_iter().map(|migration| {
         let applied = done(item_name(migration), "applied");
-        match refused {
-            false => applied,
-            true => Outcome {
+        if refused {
+            Outcome {
                 result: ItemResult::Skipped,
                 code: Some("stand-alone-refused".to_owned()),
                 message: "not applied, because --stand-alone was refused".to_owned(),
                 ..applied
-            },
+            }
+        } else {
+            applied
         }
     }));
     Ok(outcomes)

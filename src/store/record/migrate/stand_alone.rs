@@ -77,12 +77,11 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     let has_bookkeeping = ["wh_schema_versions", "wh_schema_migrations"]
         .iter()
         .all(|table| tx.capabilities().table(table));
-    let marked: Option<SchemaMark> = match has_bookkeeping {
-        true => {
-            let ask = statement(MARK);
-            tx.optional("check who created the schema", ask).await?
-        }
-        false => None,
+    let marked: Option<SchemaMark> = if has_bookkeeping {
+        let ask = statement(MARK);
+        tx.optional("check who created the schema", ask).await?
+    } else {
+        None
     };
     let Some(SchemaMark { mark }) = marked else {
         return Ok(refuse_foreign_tables(&status.whizbang_tables));

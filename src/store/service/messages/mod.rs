@@ -207,11 +207,9 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
     else {
         return Ok(Vec::new());
     };
-    let (doing, stream, id) = (
-        "find the event's projections",
-        event.stream_id,
-        event.event_id,
-    );
+    let doing = "find the event's projections";
+    let stream = event.stream_id;
+    let id = event.event_id;
     let find = statement(PROJECTIONS).bind(stream).bind(id);
     let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
     if tx.capabilities().dead_letters() {

@@ -201,7 +201,9 @@ pub async fn blocked(
     )
     .await;
     let mut found = BlockedLanes::default();
-    let (mut places, mut streams, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
+    let mut places = Vec::new();
+    let mut streams = Vec::new();
+    let mut stuck = Vec::new();
     for search in searches {
         let table = search.table;
         let (mut lines, gap) = search.run(tx, &large).await?;
@@ -238,7 +240,8 @@ pub async fn blocked(
             })
         }));
     }
-    let ((all, more), (stuck, more_stuck)) = (distinct_streams(&streams), distinct_streams(&stuck));
+    let (all, more) = distinct_streams(&streams);
+    let (stuck, more_stuck) = distinct_streams(&stuck);
     found.streams = Streams {
         all: all.max(stuck),
         stuck,

@@ -207,9 +207,10 @@ fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     } else {
         by_stream(OUTBOX_SCHEDULED, stream).bind(grouped)
     };
-    let inbox = match capabilities.split_inbox() {
-        true => INBOX_LANE,
-        false => INBOX_SCHEDULED,
+    let inbox = if capabilities.split_inbox() {
+        INBOX_LANE
+    } else {
+        INBOX_SCHEDULED
     };
     let perspective = PERSPECTIVE_LANES;
     let [known, inbox, perspective] =

@@ -115,7 +115,8 @@ pub async fn decide(
         .bind(follows_message);
     let changed = change(tx, "record the decision on the dead letters", decided).await?;
     if changed.len() != called.len() {
-        let (function, status) = (decision.function(), decision.status());
+        let function = decision.function();
+        let status = decision.status();
         let message = format!(
             "{function} left {} of {} dead letters in a status other than {status}; {}",
             called.len() - changed.len(),

@@ -148,7 +148,9 @@ pub(super) fn deviations<'r>(
         WorkTable::Inbox => CAME_OUT_INBOX,
         WorkTable::Perspective => CAME_OUT_PERSPECTIVE,
     };
-    let (mut letters, mut times, mut positions) = (Vec::new(), Vec::new(), Vec::new());
+    let mut letters = Vec::new();
+    let mut times = Vec::new();
+    let mut positions = Vec::new();
     for one in replays {
         letters.push(one.dead_letter_id);
         times.push(one.placed_at);

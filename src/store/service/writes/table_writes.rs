@@ -61,7 +61,8 @@ impl TableWrites {
 
     /// The unexpected tables that were written since `earlier`, or `None` if that is unknown.
     pub fn since(self, earlier: &Self) -> Option<Vec<String>> {
-        let (now, earlier) = (self.0?, earlier.0.as_ref()?);
+        let now = self.0?;
+        let earlier = earlier.0.as_ref()?;
         Some(
             now.into_iter()
                 .filter(|(name, rows)| earlier.get(name) != Some(rows))

@@ -131,7 +131,9 @@ pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>>
 }
 
 async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
-    let (message, first, second) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
+    let message = Uuid::now_v7();
+    let first = Uuid::now_v7();
+    let second = Uuid::now_v7();
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
     let row = statement(ROW).bind(message);
@@ -169,14 +171,12 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         ));
     }
     let superseded = look(tx, first).await?;
-    let (is, expected) = (
-        (superseded.recovery_status, superseded.operator_disposition),
-        if follows {
-            (2, 2)
-        } else {
-            (3, recovered.operator_disposition)
-        },
-    );
+    let is = (superseded.recovery_status, superseded.operator_disposition);
+    let expected = if follows {
+        (2, 2)
+    } else {
+        (3, recovered.operator_disposition)
+    };
     Ok((is != expected).then(|| {
         format!(
             "the older of two dead letters had state {} and disposition {}, not {} and {}",
