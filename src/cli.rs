@@ -32,7 +32,8 @@ pub struct Cli {
 }
 
 impl Cli {
-    /// Builds the full command tree. `Cli::command()` lacks the subcommands' flags, because clap builds them lazily.
+    /// Builds the full command tree. `Cli::command()` lacks the subcommands' flags, because clap
+    /// builds them lazily.
     pub fn whole() -> clap::Command {
         let mut program = Self::command();
         program.build();
@@ -87,8 +88,9 @@ pub enum Command {
     Release(commands::release::Release),
     /// Requeue dead letters so that they run again
     ///
-    /// A replayed message keeps its id, so a receiver that has already seen it drops it as a duplicate (within 30
-    /// days by default). A replayed inbox message goes behind any that are waiting in its stream.
+    /// A replayed message keeps its id, so a receiver that has already seen it drops it as a
+    /// duplicate (within 30 days by default). A replayed inbox message goes behind any that are
+    /// waiting in its stream.
     Replay(commands::replay::Replay),
     /// Undo your last change, or a specific one
     Undo(commands::undo::Undo),

@@ -109,7 +109,8 @@ impl Context<'_> {
         self.console.layout().now
     }
 
-    /// Prints a report whose rows are all in memory, and gives the exit code of a command that only reads.
+    /// Prints a report whose rows are all in memory, and gives the exit code of a command that only
+    /// reads.
     pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
         self.adopt_server_clock();
         let count = rows.len() as u64;
@@ -140,7 +141,8 @@ impl Context<'_> {
 
     /// All invariants of the current profile.
     ///
-    /// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
+    /// Fails with configuration (78) if the file was skipped, because its invariants are then
+    /// unknown.
     pub fn invariants(&self) -> Result<Vec<Invariant>> {
         let configured = self
             .settings
@@ -192,13 +194,15 @@ impl Context<'_> {
         })
     }
 
-    /// Warns if the result may be incomplete because of a standby, unknown schema objects or missing grants.
-    /// `doctor` has the details.
+    /// Warns if the result may be incomplete because of a standby, unknown schema objects or
+    /// missing grants. `doctor` has the details.
     pub fn warn_of_schema(&mut self) {
         let doctor = command!("doctor");
         if self.store.is_on_standby() {
-            self.console
-                .warn("this server is a standby: results may lag, and instances that seem gone may be alive");
+            self.console.warn(
+                "this server is a standby: results may lag, and instances that seem gone may be \
+                 alive",
+            );
         }
         if !self.store.unknown().is_empty() {
             self.console.warn(&format!(
@@ -213,7 +217,8 @@ impl Context<'_> {
     }
 }
 
-/// Adds to a summary which parts of very large tables were not read, and whether rows may be hidden.
+/// Adds to a summary which parts of very large tables were not read, and whether rows may be
+/// hidden.
 pub fn with_left_out(mut summary: Summary, store: &Store) -> Summary {
     let left_out = store.left_out();
     if !left_out.is_empty() {

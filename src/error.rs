@@ -1,7 +1,8 @@
 //! The one error type that reaches the user: message, exit code ([`ExitStatus`]), causes and hints.
 //!
-//! It depends on no other module. Messages and hints are in lower case and have no full stop. A hint says what to do
-//! next. To add only a message to a library's error, use `anyhow`'s `context`, which gives exit code 1.
+//! It depends on no other module. Messages and hints are in lower case and have no full stop. A
+//! hint says what to do next. To add only a message to a library's error, use `anyhow`'s `context`,
+//! which gives exit code 1.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -87,7 +88,8 @@ impl ExitStatus {
         (Self::Timeout, "timed out"),
         (
             Self::Audit,
-            "the audit record could not be written, so the change (or its current chunk) was not applied",
+            "the audit record could not be written, so the change (or its current chunk) was not \
+             applied",
         ),
         (
             Self::Found,
@@ -138,7 +140,8 @@ impl Error {
         Self::new(ExitStatus::Conflict, message)
     }
 
-    /// Exit code 6: the database does not have what the command is about. Another one in a fleet may.
+    /// Exit code 6: the database does not have what the command is about. Another one in a fleet
+    /// may.
     pub fn not_found(message: impl Into<String>) -> Self {
         Self {
             not_found: true,
@@ -222,7 +225,8 @@ impl StdError for Error {
     }
 }
 
-/// Takes the exit code and hints from an [`Error`] in the chain of causes. Without one, the exit code is 1.
+/// Takes the exit code and hints from an [`Error`] in the chain of causes. Without one, the exit
+/// code is 1.
 impl From<anyhow::Error> for Error {
     fn from(error: anyhow::Error) -> Self {
         let (status, hints) = match error.downcast_ref::<Self>() {

@@ -33,7 +33,8 @@ pub use ui::Streams;
 
 /// The few internals that this repository's tests and benchmarks use. They may change at any time.
 ///
-/// Items are named one by one, because the compiler does not report dead code in a module that is exported whole.
+/// Items are named one by one, because the compiler does not report dead code in a module that is
+/// exported whole.
 pub mod testing {
     pub use crate::cli::Cli;
     pub use crate::commands::kinds;

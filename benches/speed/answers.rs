@@ -1,4 +1,5 @@
-//! Checks that the program and psql give the same answer. Comparing times is meaningless if one of them does less work.
+//! Checks that the program and psql give the same answer. Comparing times is meaningless if one of
+//! them does less work.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -102,7 +103,8 @@ pub const MESSAGE: Answer = Answer {
     },
 };
 
-/// The head of a stream; how many wait, block, stand behind it and would be freed; its dead letters.
+/// The head of a stream; how many wait, block, stand behind it and would be freed; its dead
+/// letters.
 pub const HEAD: Answer = Answer {
     psql: |rows| {
         let of = |columns: usize| rows.iter().find(|row| row.len() == columns).unwrap();
@@ -132,7 +134,8 @@ pub const HEAD: Answer = Answer {
     },
 };
 
-/// Parked, failed and poison rows of the outbox, failed and poison ones of the others; dead letters; worst streams.
+/// Parked, failed and poison rows of the outbox, failed and poison ones of the others; dead
+/// letters; worst streams.
 pub const OVERVIEW: Answer = Answer {
     psql: |rows| {
         let [outbox, inbox, perspective, rest @ ..] = rows else {

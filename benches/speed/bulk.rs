@@ -1,13 +1,16 @@
 //! Compares a large replay with the manual alternatives, then its undo with the replay.
 //!
-//! The alternatives all call the service's recovery function: in a shell loop with one psql per letter, in one psql
-//! with a transaction per letter, and in a single bare statement, which keeps no record and restores nothing.
+//! The alternatives all call the service's recovery function: in a shell loop with one psql per
+//! letter, in one psql with a transaction per letter, and in a single bare statement, which keeps
+//! no record and restores nothing.
 //!
-//! The server syncs commits to disk. Each run gets a copy of a database that is filled once per era, with one live
-//! instance and fresh statistics. The loops take minutes, so they are extrapolated from a sample.
+//! The server syncs commits to disk. Each run gets a copy of a database that is filled once per
+//! era, with one live instance and fresh statistics. The loops take minutes, so they are
+//! extrapolated from a sample.
 //!
-//! `WHIZBANG_BENCH_LETTERS` (100,000) sets the number of dead letters. `WHIZBANG_BENCH_ERA` is `e` (with positions),
-//! `c` or `d`. Era E leaves out inbox messages, because the service puts those back itself.
+//! `WHIZBANG_BENCH_LETTERS` (100,000) sets the number of dead letters. `WHIZBANG_BENCH_ERA` is `e`
+//! (with positions), `c` or `d`. Era E leaves out inbox messages, because the service puts those
+//! back itself.
 
 use std::path::Path;
 use std::process::Command;
@@ -23,13 +26,14 @@ const RUNS: usize = 3;
 /// Sample sizes for the statement loop and the shell loop.
 const LOOP: u32 = 5_000;
 const SHELL_LOOP: u32 = 300;
-/// Targets: the minimum time ratio of loop to program, and the maximum of program to single statement.
+/// Targets: the minimum time ratio of loop to program, and the maximum of program to single
+/// statement.
 const LOOP_TARGET: f64 = 8.0;
 const STATEMENT_TARGET: f64 = 1.5;
 /// Minimum throughput of the undo, relative to the replay.
 const UNDO_TARGET: f64 = 0.5;
-/// Maximum time ratio of a plan to a bare INSERT .. SELECT of its keys. This excludes judging individual members, which
-/// has its own time limit that large plans reach.
+/// Maximum time ratio of a plan to a bare INSERT .. SELECT of its keys. This excludes judging
+/// individual members, which has its own time limit that large plans reach.
 const PLAN_TARGET: f64 = 4.0;
 const JUDGING: Duration = Duration::from_secs(3);
 const PEAK_MIB: f64 = 64.0;
@@ -41,38 +45,50 @@ const ALONE: Duration = Duration::from_secs(8);
 const UNWRITTEN: Duration = Duration::from_secs(3);
 
 const STATEMENT: &str = "SELECT count(recover_dead_letter(dead_letter_id)) FROM wh_dead_letters";
-const STATEMENT_OF_E: &str = "SELECT count(wh_recover_dead_letter(dead_letter_id, 10000)) FROM wh_dead_letters WHERE source_table <> 'wh_inbox'";
-const KEYS: &str = "CREATE TABLE keys (operation_id uuid, ordinal integer, id uuid, source_table text, message_id uuid,
+const STATEMENT_OF_E: &str = "SELECT count(wh_recover_dead_letter(dead_letter_id, 10000)) \
+                              FROM wh_dead_letters WHERE source_table <> 'wh_inbox'";
+const KEYS: &str = "CREATE TABLE keys (operation_id uuid, ordinal integer, id uuid,
+                      source_table text, message_id uuid,
                         stream_id uuid, PRIMARY KEY (operation_id, ordinal));
-                    INSERT INTO keys SELECT '00000000-0000-4000-8000-000000000000', row_number() OVER (ORDER BY stream_id, source_id),
+                    INSERT INTO keys
+                      SELECT '00000000-0000-4000-8000-000000000000',
+                      row_number() OVER (ORDER BY stream_id, source_id),
                         dead_letter_id, source_table, source_id, stream_id
                     FROM wh_dead_letters";
-/// One worker round: claim the next rows, commit, print the time and count, and pause. The worker remembers its
-/// position, so every round costs the same.
+/// One worker round: claim the next rows, commit, print the time and count, and pause. The worker
+/// remembers its position, so every round costs the same.
 const ROUND: &str = "WITH next AS (
-        SELECT w.message_id FROM wh_outbox AS w
-        WHERE w.message_id > :'last' AND w.processed_at IS NULL AND w.instance_id IS NULL
-        ORDER BY w.message_id LIMIT 10 FOR UPDATE SKIP LOCKED
-    ), claimed AS (
-        UPDATE wh_outbox AS w SET instance_id = gen_random_uuid(), lease_expiry = now() + interval '1 minute'
-        FROM next WHERE w.message_id = next.message_id RETURNING w.message_id
-    ) SELECT coalesce(max(message_id::text), :'last') AS last, extract(epoch FROM clock_timestamp()) AS at, count(*) AS rows
-    FROM claimed \\gset
-    \\echo :at :rows
-    DO 'BEGIN PERFORM pg_sleep(0.005); END';
-";
-/// The worker's maximum claims per second, the seconds it runs outside the replay, and the replay's minimum letters per
-/// second.
+                             SELECT w.message_id FROM wh_outbox AS w
+                             WHERE w.message_id > :'last' AND w.processed_at IS NULL
+                               AND w.instance_id IS NULL
+                             ORDER BY w.message_id LIMIT 10 FOR UPDATE SKIP LOCKED
+                         ), claimed AS (
+                             UPDATE wh_outbox AS w
+                               SET instance_id = gen_random_uuid(),
+                               lease_expiry = now() + interval '1 minute'
+                             FROM next WHERE w.message_id = next.message_id RETURNING w.message_id
+                         ) SELECT coalesce(max(message_id::text), :'last') AS last, extract(epoch
+                           FROM clock_timestamp()) AS at, count(*) AS rows
+                         FROM claimed \\gset
+                         \\echo :at :rows
+                         DO 'BEGIN PERFORM pg_sleep(0.005); END';
+                     ";
+/// The worker's maximum claims per second, the seconds it runs outside the replay, and the replay's
+/// minimum letters per second.
 const CLAIMED: u32 = 2_000;
 const FOR_WORKER: u32 = 30;
 const SLOWEST: u32 = 1_000;
-/// Adds rows to the same streams so that the worker does not run out. Each copy sits next to its original.
-const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data, metadata, scope,
-        stream_id, partition_number, created_at)
-    SELECT (left(w.message_id::text, 24) || left(md5(w.message_id::text || n), 12))::uuid, w.destination, w.message_type,
-        w.envelope_type, w.event_data, w.metadata, w.scope, w.stream_id, w.partition_number, w.created_at
-    FROM wh_outbox AS w, generate_series(1, :copies) AS n;
-    ANALYZE wh_outbox; CHECKPOINT";
+/// Adds rows to the same streams so that the worker does not run out. Each copy sits next to its
+/// original.
+const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message_type,
+                           envelope_type, event_data, metadata, scope,
+                             stream_id, partition_number, created_at)
+                         SELECT (left(w.message_id::text, 24) || left(md5(w.message_id::text || n),
+                           12))::uuid, w.destination, w.message_type,
+                             w.envelope_type, w.event_data, w.metadata, w.scope, w.stream_id,
+                               w.partition_number, w.created_at
+                         FROM wh_outbox AS w, generate_series(1, :copies) AS n;
+                         ANALYZE wh_outbox; CHECKPOINT";
 /// The worker's starting position.
 const FIRST: &str = "\\set last 00000000-0000-0000-0000-000000000000\n";
 
@@ -278,7 +294,8 @@ impl Era<'_> {
         );
     }
 
-    /// Extrapolates the time to recover all letters one by one from a sample. `command` gets a file of statements.
+    /// Extrapolates the time to recover all letters one by one from a sample. `command` gets a file
+    /// of statements.
     fn looped(
         &self,
         database: &str,
@@ -300,8 +317,8 @@ impl Era<'_> {
         self.bench.query(
             database,
             "SELECT (SELECT count(*) FROM wh_outbox), (SELECT count(*) FROM wh_inbox),
-                    (SELECT count(*) FROM wh_perspective_events),
-                    (SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL)",
+                       (SELECT count(*) FROM wh_perspective_events),
+                       (SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL)",
         )
     }
 
@@ -364,7 +381,9 @@ impl Era<'_> {
             .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
         println!(
-            "{:<4} a worker claims {:.0} rows/s before, {:.0} in the {:.0} s while messages are replayed, {:.0} after: {share:.2}, target {WORKER_TARGET} {}; longest round {:.0}, {:.0}, {:.0} ms",
+            "{:<4} a worker claims {:.0} rows/s before, {:.0} in the {:.0} s while messages are \
+             replayed, {:.0} after: {share:.2}, target {WORKER_TARGET} {}; longest round {:.0}, \
+             {:.0}, {:.0} ms",
             self.era,
             before.rate,
             during.rate,

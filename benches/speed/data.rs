@@ -28,8 +28,8 @@ pub struct Database {
 }
 
 impl Bench {
-    /// Starts the server, with TLS if a certificate can be created. It uses default settings, except that autovacuum is
-    /// off and nothing is synced to disk unless `durable` is set.
+    /// Starts the server, with TLS if a certificate can be created. It uses default settings,
+    /// except that autovacuum is off and nothing is synced to disk unless `durable` is set.
     pub fn start(durable: bool) -> Self {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let mut settings = vec![

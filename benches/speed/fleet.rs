@@ -1,7 +1,8 @@
 //! Ten databases at once against one of them alone.
 //!
-//! Real databases have machines of their own, whereas these share the cores with the program. So they are small, and
-//! each is measured both nearby and behind a relay that delays every request as a network does.
+//! Real databases have machines of their own, whereas these share the cores with the program. So
+//! they are small, and each is measured both nearby and behind a relay that delays every request as
+//! a network does.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};

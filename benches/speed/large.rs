@@ -1,5 +1,5 @@
-//! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, and complete scans on a tenth of that. Both
-//! use the newest schema.
+//! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, and complete scans on a
+//! tenth of that. Both use the newest schema.
 //!
 //! `WHIZBANG_BENCH_URL` names a database that is already filled. It is only read.
 

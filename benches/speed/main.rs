@@ -1,18 +1,19 @@
 //! Times whole runs of the program against `psql -c` with the best query for the same answer.
 //!
-//! `cargo bench` starts its own server and fills one database per era: C, D and the newest schema, here called E. Each
-//! has only its era's indexes, one live instance and fresh statistics. The bench first compares the answers and fails
-//! if they differ. It then alternates the two programs and prints ratios of medians. A missed target is reported but
-//! still exits with 0, because a machine's speed varies.
+//! `cargo bench` starts its own server and fills one database per era: C, D and the newest schema,
+//! here called E. Each has only its era's indexes, one live instance and fresh statistics. The
+//! bench first compares the answers and fails if they differ. It then alternates the two programs
+//! and prints ratios of medians. A missed target is reported but still exits with 0, because a
+//! machine's speed varies.
 //!
-//! `cargo bench -- message overview` measures only commands whose names contain one of the words. `bulk` measures a
-//! large replay (see [`bulk`]); `export` and `groups` read very many dead letters (see [`many`]). `quick` measures
-//! the reads and the replay with a third of the runs, in about 10 minutes.
-//! `large` measures only the reports on ten million rows and `scans` only the commands that read every row (see
-//! [`large`]). `fleet` measures only ten databases at once.
+//! `cargo bench -- message overview` measures only commands whose names contain one of the words.
+//! `bulk` measures a large replay (see [`bulk`]); `export` and `groups` read very many dead letters
+//! (see [`many`]). `quick` measures the reads and the replay with a third of the runs, in about 10
+//! minutes. `large` measures only the reports on ten million rows and `scans` only the commands
+//! that read every row (see [`large`]). `fleet` measures only ten databases at once.
 //!
-//! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead letters and
-//! streams.
+//! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead
+//! letters and streams.
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 
 mod answers;

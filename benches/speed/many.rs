@@ -1,8 +1,8 @@
-//! Times commands that read very many dead letters: `dlq export` against psql's COPY of the same JSON, and `dlq groups`
-//! against a GROUP BY with the signature rules as regular expressions.
+//! Times commands that read very many dead letters: `dlq export` against psql's COPY of the same
+//! JSON, and `dlq groups` against a GROUP BY with the signature rules as regular expressions.
 //!
-//! `WHIZBANG_BENCH_LETTERS` sets the number of dead letters. The targets assume the defaults: 1,000,000 for export and
-//! 100,000 for groups.
+//! `WHIZBANG_BENCH_LETTERS` sets the number of dead letters. The targets assume the defaults:
+//! 1,000,000 for export and 100,000 for groups.
 
 use std::process::Command;
 use std::time::Instant;

@@ -6,7 +6,8 @@ use super::child::usage_of;
 use super::data::{Bench, Database};
 use super::measure::{Case, SLACK, TARGET, Transport, cases, in_turn};
 
-/// Commands that must not get slower with the number of rows, and whether that holds for era C as well.
+/// Commands that must not get slower with the number of rows, and whether that holds for era C as
+/// well.
 const SCALING: [(&str, bool); 3] = [
     ("dlq list", true),
     ("message show ID", true),

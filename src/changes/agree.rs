@@ -17,7 +17,8 @@ pub(super) struct Question<'a> {
 
 /// Gets the operator's approval, and returns whether there was a prompt.
 ///
-/// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or nobody can be asked.
+/// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or
+/// nobody can be asked.
 pub(super) fn agree(
     context: &mut Context<'_>,
     question: &Question<'_>,
@@ -46,8 +47,8 @@ pub(super) fn agree(
     {
         let target = &context.settings.target;
         context.console.warn(&format!(
-            "{origin} overrides the default profile {profile}, including its production environment \
-             and schema; using {target}"
+            "{origin} overrides the default profile {profile}, including its production \
+             environment and schema; using {target}"
         ));
     }
     match approval::needed(yes, context.console.interactive(), ready) {

@@ -41,8 +41,8 @@ pub trait AnyVerb {
     fn chunk(&self, capabilities: &Capabilities) -> u32;
     fn is_shared(&self) -> bool;
 
-    /// Plans without locks. `earlier` has the dead letters that earlier batches of the same preview would change, and
-    /// `describe` also fetches the subjects.
+    /// Plans without locks. `earlier` has the dead letters that earlier batches of the same preview
+    /// would change, and `describe` also fetches the subjects.
     fn forecast<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,

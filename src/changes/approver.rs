@@ -9,7 +9,8 @@ use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 
 pub(super) const NEEDED: &str = "approval from another database role";
-pub(super) const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is recorded permanently in the audit log";
+pub(super) const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is \
+                                    recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
 pub(super) fn missing(operation: Uuid, action: &str) -> Error {
@@ -60,11 +61,13 @@ pub(super) fn cannot_wait(action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!(
-            "{action} needs approval, but can't be saved as a plan for an approver to review; nothing was changed"
+            "{action} needs approval, but can't be saved as a plan for an approver to review; \
+             nothing was changed"
         ),
     )
     .hint(format!(
-        "run {} to see which rule requires approval; the owner of the `whizbang_operator` schema can change it",
+        "run {} to see which rule requires approval; the owner of the `whizbang_operator` schema \
+         can change it",
         command!("policy show")
     ))
     .hint(EMERGENCY)

@@ -73,7 +73,8 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
     format!("{action}: {} matched{counts}", tally.matched() - not_found)
 }
 
-/// Suggests commands to check the change and to undo it. An operation with pending items cannot be undone.
+/// Suggests commands to check the change and to undo it. An operation with pending items cannot be
+/// undone.
 pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: Tally) {
     if tally.done == 0 {
         return;

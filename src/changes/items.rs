@@ -39,8 +39,8 @@ pub(super) async fn change<V: Verb>(
     let mut planned = verb.plan(tx, ids).await?;
     tx.resolve_parameters(verb.parameters());
     for (item, before) in planned.iter_mut().zip(locks.targets) {
-        // Someone else finished or moved the row while we waited. If the id names another row now, we hold no lock on
-        // that row.
+        // Someone else finished or moved the row while we waited. If the id names another row now,
+        // we hold no lock on that row.
         if before.is_some() && item.target != before {
             item.target = before;
             item.objections.insert(
@@ -52,7 +52,8 @@ pub(super) async fn change<V: Verb>(
     // Earlier chunks have been applied, so only the items of this one can lift an objection.
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, left_out);
-    // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
+    // Only ready items need their locks, so an item that is refused anyway gets no objection for a
+    // lock.
     for item in &mut planned {
         if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
             item.objections
@@ -64,7 +65,8 @@ pub(super) async fn change<V: Verb>(
     if on_locked != OnLocked::Defer {
         deferred.clear();
     }
-    // Deferred items belong to a later chunk, so this chunk starts at the first item that is not deferred.
+    // Deferred items belong to a later chunk, so this chunk starts at the first item that is not
+    // deferred.
     if let Some((_, &first)) = ordinals
         .iter()
         .enumerate()
@@ -100,8 +102,8 @@ pub(super) async fn change<V: Verb>(
     Ok(outcomes)
 }
 
-/// Applies the items together. If the server refuses that, applies them one by one, so that one bad item does not stop
-/// the rest.
+/// Applies the items together. If the server refuses that, applies them one by one, so that one bad
+/// item does not stop the rest.
 ///
 /// `precedence` returns the objection to an item that has to wait for another.
 async fn apply_each<V: Verb>(
@@ -175,8 +177,8 @@ async fn apply<V: Verb>(
     side_effects::observe(tx, async |tx| verb.apply(tx, items).await).await
 }
 
-/// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was open, but a yes
-/// covers only what was shown to change.
+/// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was
+/// open, but a yes covers only what was shown to change.
 fn object_to_left_out<F>(
     planned: &mut [Planned<F>],
     overrides: &[&'static str],

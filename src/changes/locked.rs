@@ -1,6 +1,7 @@
 //! The locks of a change, and items whose rows are locked by other sessions.
 //!
-//! A brief lock must not make a change skip a message, or let the followers of that message overtake it.
+//! A brief lock must not make a change skip a message, or let the followers of that message
+//! overtake it.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ const LOCKED: &str = "locked";
 pub enum OnLocked {
     /// Wait for the lock if there is a single item, and refuse otherwise. Used for a few named ids.
     Wait,
-    /// Refuse the item. Used when the lock has lasted too long, or for a selection that was confirmed at a prompt.
+    /// Refuse the item. Used when the lock has lasted too long, or for a selection that was
+    /// confirmed at a prompt.
     Refuse,
     /// Leave the item and its followers pending for a later chunk.
     Defer,
@@ -31,7 +33,8 @@ pub struct Locks {
 }
 
 impl Locks {
-    /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused as `gone`.
+    /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused
+    /// as `gone`.
     pub(super) fn new<F>(rows: BTreeSet<Uuid>, found: Vec<Planned<F>>) -> Self {
         Self {
             rows,
@@ -52,7 +55,8 @@ pub(super) fn objection(why: &str) -> Objection {
     Objection::new(LOCKED, why)
 }
 
-/// Objects to the followers of locked items, which would overtake them. Returns the indexes of both.
+/// Objects to the followers of locked items, which would overtake them. Returns the indexes of
+/// both.
 pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
     let mut held_back = BTreeSet::new();
     let mut streams = BTreeSet::new();

@@ -1,7 +1,7 @@
 //! The engine behind every change: plan, approval, the change under locks, record and report.
 //!
-//! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is shared. A change that
-//! is not about rows of the service is a [`OneStep`].
+//! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is
+//! shared. A change that is not about rows of the service is a [`OneStep`].
 
 mod agree;
 mod any_verb;
@@ -64,7 +64,8 @@ pub trait Verb {
 
     /// Starts a new batch of items, so the verb must drop cached lookups.
     ///
-    /// `table` is the work table of the batch, if known. It matters because an id can be in two tables.
+    /// `table` is the work table of the batch, if known. It matters because an id can be in two
+    /// tables.
     fn begin(&self, _table: Option<WorkTable>) {}
 
     /// The override flags that the operator gave.
@@ -75,15 +76,18 @@ pub trait Verb {
         json!({})
     }
 
-    /// Lets the verb adjust what a filter selected, for example to leave out the rows that need no change.
+    /// Lets the verb adjust what a filter selected, for example to leave out the rows that need no
+    /// change.
     fn members(&self, selected: Members) -> Members {
         selected
     }
 
-    /// Reads the rows and collects the objections to changing them. Returns one entry for each id, in order.
+    /// Reads the rows and collects the objections to changing them. Returns one entry for each id,
+    /// in order.
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Self::Facts>>>;
 
-    /// Adds the notes that depend on which other items change too. Called once, after all objections are known.
+    /// Adds the notes that depend on which other items change too. Called once, after all
+    /// objections are known.
     fn judge_batch(&self, _planned: &mut [Planned<Self::Facts>], _overrides: &[&'static str]) {}
 
     /// The default number of items in one transaction.
@@ -110,10 +114,12 @@ pub trait Verb {
         vec![item.named]
     }
 
-    /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under the locks.
+    /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under
+    /// the locks.
     ///
-    /// As a rule it waits for the rows of a single id, and skips busy rows if there are several. Unless `on_locked` is
-    /// [`OnLocked::Wait`], it may always skip them. An item is changed only if all its [`rows`](Self::rows) are locked.
+    /// As a rule it waits for the rows of a single id, and skips busy rows if there are several.
+    /// Unless `on_locked` is [`OnLocked::Wait`], it may always skip them. An item is changed only
+    /// if all its [`rows`](Self::rows) are locked.
     async fn lock(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -123,7 +129,8 @@ pub trait Verb {
 
     /// Changes each row if it is still in the expected state, and records it as it was before.
     ///
-    /// Each item comes with its ordinal in the audit log. Returns one outcome for each item, in order.
+    /// Each item comes with its ordinal in the audit log. Returns one outcome for each item, in
+    /// order.
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -133,7 +140,8 @@ pub trait Verb {
 
 /// Makes a change as part of an approved one, without output.
 ///
-/// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item and the reason.
+/// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item
+/// and the reason.
 pub async fn as_part(
     context: &mut Context<'_>,
     verb: &dyn any_verb::AnyVerb,

@@ -1,4 +1,5 @@
-//! The path of every change that is not a [`Verb`](super::Verb): reason, `--expect`, dry run, approver, prompt, report.
+//! The path of every change that is not a [`Verb`](super::Verb): reason, `--expect`, dry run,
+//! approver, prompt, report.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -49,7 +50,8 @@ pub struct OneStep {
 }
 
 impl OneStep {
-    /// Starts a change of our own schema. Fails without a reason, or if the report lacks a requested column.
+    /// Starts a change of our own schema. Fails without a reason, or if the report lacks a
+    /// requested column.
     pub fn new(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
         let step = Self::of(
             new_request(context, action, &reason(context, flags)?)?,
@@ -165,7 +167,8 @@ impl OneStep {
         }
     }
 
-    /// The revision of the item that the prompt describes. A runner refuses if it finds another one.
+    /// The revision of the item that the prompt describes. A runner refuses if it finds another
+    /// one.
     pub fn revision(self, revision: String) -> Self {
         Self {
             revision: Some(revision),
@@ -223,7 +226,8 @@ impl OneStep {
         .await
     }
 
-    /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run rolls it back.
+    /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run
+    /// rolls it back.
     pub async fn write(
         self,
         context: &mut Context<'_>,

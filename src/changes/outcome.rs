@@ -23,7 +23,8 @@ pub fn done<F>(item: &Planned<F>, message: impl Into<String>, after: Value) -> O
 /// The code of an item that was handed to the service, which does the rest by itself.
 pub const HANDED_OVER: &str = "handed-over";
 
-/// Marks the items that were handed to the service as pending, because for the operator they are not done yet.
+/// Marks the items that were handed to the service as pending, because for the operator they are
+/// not done yet.
 pub(super) fn as_reported(settled: &Settled) -> Settled {
     let mut reported = settled.clone();
     let handed_over = |outcome: &&mut Outcome| outcome.code.as_deref() == Some(HANDED_OVER);

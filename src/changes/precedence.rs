@@ -6,12 +6,14 @@ use uuid::Uuid;
 
 use crate::domain::change::{Objection, Planned};
 
-/// The objections that have lapsed, by the id of their item. Each holds again if the earlier item fails.
+/// The objections that have lapsed, by the id of their item. Each holds again if the earlier item
+/// fails.
 #[derive(Default)]
 pub(super) struct LapsedObjections(BTreeMap<Uuid, Objection>);
 
 impl LapsedObjections {
-    /// Removes the objections that lapse because another item is ready, or is among the dead letters in `earlier`.
+    /// Removes the objections that lapse because another item is ready, or is among the dead
+    /// letters in `earlier`.
     pub fn take_from<F>(
         planned: &mut [Planned<F>],
         overrides: &[&'static str],
@@ -66,7 +68,8 @@ impl LapsedObjections {
         Self::take_from(planned, overrides, &BTreeSet::new());
     }
 
-    /// The objection to an item that holds again unless the dead letter which it names is changed first.
+    /// The objection to an item that holds again unless the dead letter which it names is changed
+    /// first.
     pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
         self.0
             .get(&item.named)

@@ -1,4 +1,5 @@
-//! Hands a confirmed change to a runner, and prints the runner's reply as if the change had been made here.
+//! Hands a confirmed change to a runner, and prints the runner's reply as if the change had been
+//! made here.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +22,8 @@ use crate::store::{ReadTx, Request, Unfinished};
 const POLL: Duration = Duration::from_millis(200);
 /// How long to wait in silence.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How long to wait for a runner to take over a change that has started, as during a rolling restart.
+/// How long to wait for a runner to take over a change that has started, as during a rolling
+/// restart.
 const TAKEOVER: Duration = Duration::from_secs(30);
 
 /// What the engine has learned that the command line doesn't say.
@@ -31,7 +33,8 @@ pub(super) struct Additions {
     pub ids: Vec<String>,
     /// The operation to undo. By the time the runner looks, another change may be the last one.
     pub undoes: Option<Uuid>,
-    /// The stored operation to apply or cancel. The database recognizes its id only in the usual spelling.
+    /// The stored operation to apply or cancel. The database recognizes its id only in the usual
+    /// spelling.
     pub continues: Option<Uuid>,
     /// The override flags, including those that a yes at the prompt granted.
     pub overrides: Vec<&'static str>,
@@ -222,7 +225,8 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
             (None, "expired") if tally.is_some() => {
                 return Err(unavailable("no runner could finish the request").hint(check));
             }
-            // A runner may be claiming an overdue request right now, so only a cancellation is proof.
+            // A runner may be claiming an overdue request right now, so only a cancellation is
+            // proof.
             (None, state)
                 if state == "expired"
                     || status.is_overdue && context.store.cancel_request(id).await? =>

@@ -11,7 +11,8 @@ pub(super) const DRY: &str = "Dry run: nothing was changed";
 /// An unattended change of more items than this must say how many it expects.
 const MAX_UNATTENDED_ITEMS: u64 = 100;
 
-/// The flags that approve an unattended change of `count` items. `count_is_optional` means that no `--expect` has to be added.
+/// The flags that approve an unattended change of `count` items. `count_is_optional` means that no
+/// `--expect` has to be added.
 pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
     if console.interactive() {
         return Vec::new();
@@ -21,7 +22,8 @@ pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -
     ["--yes".to_owned()].into_iter().chain(expect).collect()
 }
 
-/// Whether the input already fixes the number of items: one operation, one file, or findings that somebody reviewed.
+/// Whether the input already fixes the number of items: one operation, one file, or findings that
+/// somebody reviewed.
 pub(super) fn has_implied_count(action: Action) -> bool {
     matches!(
         action,
@@ -43,20 +45,22 @@ pub(super) fn check_count(
             .hint("preview the selection with `--dry-run`"))
     };
     match (expected, max_items) {
-        (Some(expected), _) if expected != count => {
-            conflict(format!("{count} matched, but --expect is {expected}; nothing was changed"))
+        (Some(expected), _) if expected != count => conflict(format!(
+            "{count} matched, but --expect is {expected}; nothing was changed"
+        )),
+        (_, Some(most)) if count > most => conflict(format!(
+            "{count} matched, but --max-items is {most}; nothing was changed"
+        )),
+        (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => {
+            Err(Error::usage(format!(
+                "{count} items match; unattended changes to more than {MAX_UNATTENDED_ITEMS} items \
+                 need an expected count"
+            ))
+            .hint(format!(
+                "use `--expect N` or `--max-items N`, or save a plan with `--plan-only` and run {}",
+                command!("operation apply OPERATION_ID")
+            )))
         }
-        (_, Some(most)) if count > most => {
-            conflict(format!("{count} matched, but --max-items is {most}; nothing was changed"))
-        }
-        (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => Err(Error::usage(format!(
-            "{count} items match; unattended changes to more than {MAX_UNATTENDED_ITEMS} items need \
-             an expected count"
-        ))
-        .hint(format!(
-            "use `--expect N` or `--max-items N`, or save a plan with `--plan-only` and run {}",
-            command!("operation apply OPERATION_ID")
-        ))),
         _ => Ok(()),
     }
 }
@@ -81,7 +85,8 @@ pub fn warn_of_unused<'f>(
 pub(super) struct Requirements {
     /// How many items would, or might, be changed.
     pub ready: u64,
-    /// How many more items each set of override flags would allow. Items that no flag helps are not counted.
+    /// How many more items each set of override flags would allow. Items that no flag helps are not
+    /// counted.
     pub more: BTreeMap<String, u64>,
 }
 
@@ -103,8 +108,8 @@ impl Requirements {
         }
     }
 
-    /// Prints what the real run would need. `approval` lists the flags that approve it, and `also` what it needs
-    /// besides flags.
+    /// Prints what the real run would need. `approval` lists the flags that approve it, and `also`
+    /// what it needs besides flags.
     pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
         let alone = match (self.ready, self.more.len()) {

@@ -123,8 +123,8 @@ pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
 // Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
 pub struct Selection<F: Filter> {
-    /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects every
-    /// message that matches the filter
+    /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects
+    /// every message that matches the filter
     #[arg(value_name = "ID")]
     pub ids: Vec<String>,
     #[command(flatten)]
@@ -165,8 +165,8 @@ impl<F: Filter> Selection<F> {
         } = self;
         check_quotes(context, &ids)?;
         let filtered = !filter.given().is_empty();
-        // `--table` alone is not a filter, because it also goes with ids, and a script may have lost those. Nor is
-        // `--type '*'`, which may come from an empty variable in a script.
+        // `--table` alone is not a filter, because it also goes with ids, and a script may have
+        // lost those. Nor is `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
             let what = if filtered {
                 "the filter matches everything"
@@ -203,7 +203,8 @@ impl<F: Filter> Selection<F> {
         }
         if filter.tables().len() > 1 {
             return Err(Error::usage(
-                "when used with ids, `--table` accepts only one table (the message's current or original one)",
+                "when used with ids, `--table` accepts only one table (the message's current or \
+                 original one)",
             ));
         }
         let named = IdArgs { ids }.read(context.console)?;
@@ -238,7 +239,8 @@ impl Selection<WorkFlags> {
         check_quotes(context, &ids)?;
         if ids.is_empty() || all || !filter.given().is_empty() {
             return Err(Error::usage(
-                "`--with-followers` needs the ids of the head messages and can't be used with a filter",
+                "`--with-followers` needs the ids of the head messages and can't be used with a \
+                 filter",
             ));
         }
         let named = IdArgs { ids }.read(context.console)?;

@@ -1,5 +1,5 @@
-//! Notices when the service's triggers or functions write to tables that we don't save, so that an undo never claims
-//! to restore them.
+//! Notices when the service's triggers or functions write to tables that we don't save, so that an
+//! undo never claims to restore them.
 
 use serde_json::{Value, json};
 
@@ -8,8 +8,8 @@ use crate::error::Result;
 use crate::store::AuditedTx;
 use crate::store::service::writes::table_writes::TableWrites;
 
-/// Runs `write`, and adds its side effects to the outcomes of the changed items. The server counts by transaction, so
-/// every item gets the side effects of the whole batch.
+/// Runs `write`, and adds its side effects to the outcomes of the changed items. The server counts
+/// by transaction, so every item gets the side effects of the whole batch.
 pub(super) async fn observe(
     tx: &mut AuditedTx<'_>,
     write: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,

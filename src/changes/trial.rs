@@ -1,4 +1,5 @@
-//! A dry run makes the real change and rolls it back, because nothing else shows how the server would respond.
+//! A dry run makes the real change and rolls it back, because nothing else shows how the server
+//! would respond.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::Begun;
 use crate::ui::Console;
 
-/// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must stay small.
+/// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must
+/// stay small.
 pub(super) const ITEMS: usize = 500;
 
 /// Why a change was not tried.
@@ -33,7 +35,8 @@ pub(super) struct Trial {
 }
 
 impl Trial {
-    /// Takes the result of an attempt that was rolled back. Fails only if its error would also prevent a plan.
+    /// Takes the result of an attempt that was rolled back. Fails only if its error would also
+    /// prevent a plan.
     pub fn of(attempt: Result<Begun<NotTried>>) -> Result<Self> {
         let trial = Self::default();
         match attempt {
@@ -92,7 +95,8 @@ impl Trial {
         }
     }
 
-    /// Prints what the real run would need (see [`Requirements::print`]), or that it would be refused.
+    /// Prints what the real run would need (see [`Requirements::print`]), or that it would be
+    /// refused.
     pub fn conclude(
         &self,
         console: &mut Console,

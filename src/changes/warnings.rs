@@ -1,4 +1,5 @@
-//! Groups the warnings about many items. Warnings that differ only in ids, numbers and times count as one kind.
+//! Groups the warnings about many items. Warnings that differ only in ids, numbers and times count
+//! as one kind.
 
 use std::collections::BTreeMap;
 

@@ -131,7 +131,8 @@ impl ServiceCache {
     }
 
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
-        // A part does not show that the rest hides nothing, and counting followers may scan all of it.
+        // A part does not show that the rest hides nothing, and counting followers may scan all of
+        // it.
         let whole = !self.parts.contains(&Part::Outbox);
         let hidden = self
             .states(tx)
@@ -171,7 +172,8 @@ pub struct SagaCounts {
     pub kinds: usize,
     /// The kind and id of each saga whose compensation failed.
     pub failed: BTreeSet<(String, String)>,
-    /// How many of `failed` appear as such in `saga list`. The others are known only from their repair record.
+    /// How many of `failed` appear as such in `saga list`. The others are known only from their
+    /// repair record.
     pub listed: usize,
     /// How many meet one of their definition's tests for being stuck.
     pub stuck: i64,
@@ -214,7 +216,8 @@ impl SagaCounts {
     }
 }
 
-/// A cached result. Errors are cached too, so the next check does not repeat a query that timed out.
+/// A cached result. Errors are cached too, so the next check does not repeat a query that timed
+/// out.
 #[derive(Clone, Debug)]
 pub enum Cached<T> {
     Empty,

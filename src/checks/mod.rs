@@ -1,7 +1,7 @@
 //! The checks behind `check`, the overview, `watch` and `metrics`.
 //!
-//! To add a check, write a file in `probes` and list it in `PROBES`. It defines only its measures and their default
-//! ranges; everything else is shared.
+//! To add a check, write a file in `probes` and list it in `PROBES`. It defines only its measures
+//! and their default ranges; everything else is shared.
 
 pub mod cache;
 pub mod judge;

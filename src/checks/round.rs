@@ -1,4 +1,5 @@
-//! Runs checks against each service, in few round trips and in one transaction unless a check fails.
+//! Runs checks against each service, in few round trips and in one transaction unless a check
+//! fails.
 //!
 //! `check`, `overview`, `watch` and `metrics` all get their data from here.
 
@@ -31,7 +32,8 @@ pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result
     run_checks(store, options, &probes, &ThresholdOverrides::default()).await
 }
 
-/// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding, not an error.
+/// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding,
+/// not an error.
 pub async fn run_checks(
     store: &mut Store,
     options: &CheckOptions,
@@ -90,7 +92,8 @@ impl Round {
         tx.foresee(questions).await;
     }
 
-    /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts the transaction.
+    /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts
+    /// the transaction.
     async fn run_remaining(&mut self, tx: &mut ReadTx<'_>, overrides: &ThresholdOverrides) {
         while let Some(probe) = self.remaining.pop_front() {
             let reading = (probe.run)(tx, &mut self.cache).await;

@@ -1,4 +1,5 @@
-//! `whizbang backlog`: messages that are scheduled for later: how many, when they run, and why they wait.
+//! `whizbang backlog`: messages that are scheduled for later: how many, when they run, and why they
+//! wait.
 
 use std::time::Duration;
 
@@ -129,7 +130,8 @@ impl Schedule {
             .collect()
     }
 
-    /// One line per back-off delay in use, and one for rows that the back-off rule does not explain.
+    /// One line per back-off delay in use, and one for rows that the back-off rule does not
+    /// explain.
     fn delays(&self) -> Vec<DelayRow> {
         let settled = i32::try_from(SETTLED_AT).unwrap_or(i32::MAX);
         let mut lines = Vec::new();

@@ -15,7 +15,8 @@ use crate::settings::PARENT_SERVER;
 pub const GRACE: Duration = Duration::from_secs(15);
 const POLL: Duration = Duration::from_millis(20);
 
-/// The whole environment for a child with the same connection and actor. An empty value in `more` unsets a variable.
+/// The whole environment for a child with the same connection and actor. An empty value in `more`
+/// unsets a variable.
 ///
 /// The settings go into variables, so that no password appears in the arguments of a process.
 pub fn environment<'v>(

@@ -36,7 +36,8 @@ const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 #[derive(Args, Clone, Debug)]
 pub struct Classify {
-    /// IDs of messages, dead letters, events or operations; `-` reads them from standard input, one per line
+    /// IDs of messages, dead letters, events or operations; `-` reads them from standard input, one
+    /// per line
     #[arg(
         value_name = "ID",
         required_unless_present = "stdin",
@@ -134,7 +135,8 @@ impl Classify {
             ));
         }
         context.settings.judge.known("how to classify errors")?;
-        // Reject a malformed time before any work is done. Only the syntax matters here, so any clock will do.
+        // Reject a malformed time before any work is done. Only the syntax matters here, so any
+        // clock will do.
         self.times(Instant::from_unix_micros(0))?;
         if self.stdin {
             self.of_stdin(context)
@@ -257,7 +259,8 @@ impl Classify {
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 
-    /// Judges a message's work rows and dead letters, or the one dead letter with this id, in each service.
+    /// Judges a message's work rows and dead letters, or the one dead letter with this id, in each
+    /// service.
     ///
     /// Returns `None` if no service knows the id.
     async fn explain(&self, context: &mut Context<'_>, id: Uuid) -> Result<Option<Vec<Explained>>> {
@@ -417,18 +420,37 @@ fn breaker_name(breaker: Breaker) -> &'static str {
 }
 
 const TRIED: &[Field<TriedRule>] = &[
-    Column::new("rule", "rule name; rules are listed in evaluation order, up to the one that matched")
-        .shows(|tried| tried.rule.clone().into()),
-    Column::new("configured", "whether the rule comes from the configuration")
-        .shows(|tried| tried.configured.into()),
-    Column::new("verdict", "the rule's verdict; null if it did not match")
-        .shows(|tried| tried.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
+    Column::new(
+        "rule",
+        "rule name; rules are listed in evaluation order, up to the one that matched",
+    )
+    .shows(|tried| tried.rule.clone().into()),
+    Column::new(
+        "configured",
+        "whether the rule comes from the configuration",
+    )
+    .shows(|tried| tried.configured.into()),
+    Column::new("verdict", "the rule's verdict; null if it did not match").shows(|tried| {
+        tried
+            .judgement
+            .as_ref()
+            .map(|judgement| judgement.verdict.name())
+            .into()
+    }),
     Column::new(
         "about",
-        "why the rule matched, or what it covers; for a configured rule, the condition that did not match",
+        "why the rule matched, or what it covers; for a configured rule, the condition that did \
+         not match",
     )
     .whole()
-    .shows(|tried| tried.judgement.as_ref().map_or(&tried.about, |judgement| &judgement.why).as_str().into()),
+    .shows(|tried| {
+        tried
+            .judgement
+            .as_ref()
+            .map_or(&tried.about, |judgement| &judgement.why)
+            .as_str()
+            .into()
+    }),
 ];
 
 pub static KIND: Kind<Classification> = Kind {
@@ -437,49 +459,92 @@ pub static KIND: Kind<Classification> = Kind {
     doc: "The verdict for one error from a work row, a dead letter or standard input",
     columns: &[
         Column::service().shows(|row| row.service.clone().into()),
-        Column::new("verdict", "retry, compensate, quarantine, probe or page; null if nothing has failed")
-            .shows(|row| row.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
+        Column::new(
+            "verdict",
+            "retry, compensate, quarantine, probe or page; null if nothing has failed",
+        )
+        .shows(|row| {
+            row.judgement
+                .as_ref()
+                .map(|judgement| judgement.verdict.name())
+                .into()
+        }),
         Column::new("rule", "the rule that matched").shows(|row| rule_cell(row.judgement.as_ref())),
         Column::new("why", "why the rule matched").shows(|row| row.why().into()),
-        Column::new("table", "the row's work table, or the dead letter's source table")
-            .shows(|row| row.table.clone().into()),
-        Column::new("message_id", "message ID (event_work_id for a perspective event)")
-            .shows(|row| row.message_id.into()),
+        Column::new(
+            "table",
+            "the row's work table, or the dead letter's source table",
+        )
+        .shows(|row| row.table.clone().into()),
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .shows(|row| row.message_id.into()),
         Column::new("dead_letter_id", "dead letter ID; null for a work row")
             .shows(|row| row.dead_letter_id.into()),
-        Column::new("message_type", "message type, or the perspective name for a projection")
-            .shows(|row| row.message_type.clone().into()),
+        Column::new(
+            "message_type",
+            "message type, or the perspective name for a projection",
+        )
+        .shows(|row| row.message_type.clone().into()),
         Column::new("failure_reason", "failure reason reported by the service")
             .shows(|row| row.reason.map(|reason| reason.to_string()).into()),
         Column::new("status", "the HTTP-like status in the error text")
             .shows(|row| row.status.map(i32::from).into()),
-        Column::new("exceptions", "exception types in the error text, innermost first")
-            .shows(|row| (!row.exceptions.is_empty()).then(|| row.exceptions.clone()).into()),
+        Column::new(
+            "exceptions",
+            "exception types in the error text, innermost first",
+        )
+        .shows(|row| {
+            (!row.exceptions.is_empty())
+                .then(|| row.exceptions.clone())
+                .into()
+        }),
         Column::new("signature", "error signature").shows(|row| row.signature.clone().into()),
         Column::new("error", "first line of the error").shows(|row| row.error.clone().into()),
-        Column::new("attempts", "number of attempts; for a projection, the number of failures, if tracked")
-            .shows(|row| row.attempts.into()),
+        Column::new(
+            "attempts",
+            "number of attempts; for a projection, the number of failures, if tracked",
+        )
+        .shows(|row| row.attempts.into()),
         Column::new("attempts_enough", "maximum attempts for a transient error")
             .shows(|row| row.limits.attempts.into()),
         ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new(
             "seen",
-            "number of failures attributed to this error. Counts this row's attempts (a row keeps only its last error) and those of the message's other dead letters with the same table and signature, even if whizbang replayed them and the service has since deleted them",
-        ).shows(|row| row.seen.into()),
-        Column::new("seen_is_poison", "number of identical failures at which a message counts as poison")
-            .shows(|row| row.limits.same_error.into()),
-        Column::new("after_retries", "what to do when a transient error is past its deadline")
-            .shows(|row| row.limits.after_retries.name().into()),
+            "number of failures attributed to this error. Counts this row's attempts (a row keeps \
+             only its last error) and those of the message's other dead letters with the same \
+             table and signature, even if whizbang replayed them and the service has since deleted \
+             them",
+        )
+        .shows(|row| row.seen.into()),
+        Column::new(
+            "seen_is_poison",
+            "number of identical failures at which a message counts as poison",
+        )
+        .shows(|row| row.limits.same_error.into()),
+        Column::new(
+            "after_retries",
+            "what to do when a transient error is past its deadline",
+        )
+        .shows(|row| row.limits.after_retries.name().into()),
         Column::new(
             "observation_count",
-            "number of times the message was received, if the service tracks it; duplicates are not failures and don't affect the verdict",
-        ).shows(|row| row.arrivals.into()),
-        Column::new("deadline", "the deadline, if specified").ahead()
+            "number of times the message was received, if the service tracks it; duplicates are \
+             not failures and don't affect the verdict",
+        )
+        .shows(|row| row.arrivals.into()),
+        Column::new("deadline", "the deadline, if specified")
+            .ahead()
             .shows(|row| row.deadline.into()),
         Column::new("breaker", "closed, half-open or open, if specified")
             .shows(|row| row.breaker.map(breaker_name).into()),
-        Column::nested("rules", "the rules that were evaluated", &TRIED)
-            .shows(|row| (!row.rules.is_empty()).then(|| Rows::of(TRIED, &row.rules)).into()),
+        Column::nested("rules", "the rules that were evaluated", &TRIED).shows(|row| {
+            (!row.rules.is_empty())
+                .then(|| Rows::of(TRIED, &row.rules))
+                .into()
+        }),
     ],
     id: "message_id",
     shape: Shape::Record,

@@ -148,16 +148,26 @@ impl Connect {
                     .unwrap_or_default();
                 return Err(Error::new(
                     ExitStatus::Empty,
-                    format!("found no PostgreSQL connection string{named} in {}", self.path.display()),
+                    format!(
+                        "found no PostgreSQL connection string{named} in {}",
+                        self.path.display()
+                    ),
                 )
-                .hint("pass the folder that contains appsettings.json, or set ConnectionStrings__NAME"));
+                .hint(
+                    "pass the folder that contains appsettings.json, or set \
+                     ConnectionStrings__NAME",
+                ));
             }
             1 => 0,
             _ if self.yes => {
-                return Err(Error::usage(format!("found several connection strings: {}", labels.join(", ")))
-                    .hint(
-                        "pass the path of its project or file, or choose a name with `--connection NAME`",
-                    ));
+                return Err(Error::usage(format!(
+                    "found several connection strings: {}",
+                    labels.join(", ")
+                ))
+                .hint(
+                    "pass the path of its project or file, or choose a name with `--connection \
+                     NAME`",
+                ));
             }
             _ => ui::choose("Connection string", &labels)?,
         };
@@ -193,7 +203,8 @@ impl Connect {
     }
 }
 
-/// Connects, and returns the service that commands would use, or all of them if there is a choice. It is never empty.
+/// Connects, and returns the service that commands would use, or all of them if there is a choice.
+/// It is never empty.
 fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -38,14 +38,17 @@ fn needs_all_rows(context: &Context<'_>) -> bool {
             .any(|word| word.starts_with("--fail-if-"))
 }
 
-/// Names `--quick` in the error of a report that ran out of time only because scripts get everything by default.
+/// Names `--quick` in the error of a report that ran out of time only because scripts get
+/// everything by default.
 pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
     let would_help = context.store.depth() == Depth::Complete
         && !context.globals.output.quick
         && !needs_all_rows(context);
     match error.status() {
-        ExitStatus::Timeout if would_help => error
-            .hint("for very large tables, use `--quick` to read only some rows and report what was skipped"),
+        ExitStatus::Timeout if would_help => error.hint(
+            "for very large tables, use `--quick` to read only some rows and report what was \
+             skipped",
+        ),
         _ => error,
     }
 }
@@ -54,7 +57,10 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
 pub fn warning(context: &Context<'_>) -> Option<String> {
     let left_out = context.store.left_out().join("; ");
     (!left_out.is_empty()).then(|| {
-        format!("skipped for speed: {left_out}. Counts are lower bounds; use `--thorough` to read everything")
+        format!(
+            "skipped for speed: {left_out}. Counts are lower bounds; use `--thorough` to read \
+             everything"
+        )
     })
 }
 

@@ -45,26 +45,38 @@ pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>>
 
 const COLUMNS: &[Field<InService<Bar>>] = &[
     InService::SERVICE,
-    Column::new("group", "the group's value, as text; null for rows without one")
-        .shows(|bar| bar.group.key.clone().into()),
-    Column::new("count", "rows in the group").right().shows(|bar| bar.group.count.into()),
-    Column::new("share", "fraction of the service's counted rows, from 0 to 1").right()
-        .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
-    Column::new("bar", "the count relative to the largest group").drawn()
+    Column::new(
+        "group",
+        "the group's value, as text; null for rows without one",
+    )
+    .shows(|bar| bar.group.key.clone().into()),
+    Column::new("count", "rows in the group")
+        .right()
+        .shows(|bar| bar.group.count.into()),
+    Column::new(
+        "share",
+        "fraction of the service's counted rows, from 0 to 1",
+    )
+    .right()
+    .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
+    Column::new("bar", "the count relative to the largest group")
+        .drawn()
         .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.greatest))),
     Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
     Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
     Column::new(
         "example",
-        "when grouping by signature, the first error's type and message with IDs and numbers removed",
+        "when grouping by signature, the first error's type and message with IDs and numbers \
+         removed",
     )
-        .shows(|bar| bar.group.example.clone().into()),
+    .shows(|bar| bar.group.example.clone().into()),
     Column::new(
         "needs_you",
-        "number of dead letters awaiting an operator's decision because the service won't recover them automatically",
+        "number of dead letters awaiting an operator's decision because the service won't recover \
+         them automatically",
     )
     .right()
-        .shows(|bar| bar.group.needs_decision.into()),
+    .shows(|bar| bar.group.needs_decision.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[
@@ -78,7 +90,8 @@ const SUMMARY: &[(&str, &str)] = &[
 
 /// Prints one histogram per schema.
 ///
-/// `list` is the command that lists the rows of a group, and the flag that takes the group's key, if there is one.
+/// `list` is the command that lists the rows of a group, and the flag that takes the group's key,
+/// if there is one.
 pub fn print(
     context: &mut Context<'_>,
     kind: &Kind<InService<Bar>>,

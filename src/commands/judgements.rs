@@ -1,4 +1,5 @@
-//! Verdicts in lists. They are worked out a page at a time, and only if a column or a filter needs them.
+//! Verdicts in lists. They are worked out a page at a time, and only if a column or a filter needs
+//! them.
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::MessageFilter;
@@ -18,7 +19,8 @@ pub struct Judged {
     pub repeats: bool,
 }
 
-/// Judges work rows, with one result for each in the same order. Nothing is queried unless `wanted`.
+/// Judges work rows, with one result for each in the same order. Nothing is queried unless
+/// `wanted`.
 pub async fn judged_rows(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
@@ -86,9 +88,11 @@ pub fn attempts_used_up_cell(judgement: Option<&Judgement>) -> Cell {
 
 pub const VERDICT: Column = Column::new(
     "verdict",
-    "recommended action for the error: retry, compensate, quarantine, probe or page; null if nothing has failed",
+    "recommended action for the error: retry, compensate, quarantine, probe or page; null if \
+     nothing has failed",
 )
-.wide().needs(Lookup::Verdict);
+.wide()
+.needs(Lookup::Verdict);
 
 /// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(

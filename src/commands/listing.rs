@@ -16,8 +16,8 @@ use crate::view::{Cell, Column, InService, Kind, Page, Shown, Summary};
 
 /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
 const CHUNK: u64 = 500;
-/// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are judged while the
-/// transaction is open.
+/// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are
+/// judged while the transaction is open.
 const LARGEST_PORTION: u64 = 1_000;
 
 // Flags of every list.
@@ -52,7 +52,8 @@ impl PageFlags {
 pub struct After<K> {
     /// The key of the last row shown.
     pub key: K,
-    /// Whether a row with exactly this key is still due, because the last row shown came from another service.
+    /// Whether a row with exactly this key is still due, because the last row shown came from
+    /// another service.
     pub inclusive: bool,
 }
 
@@ -62,14 +63,16 @@ pub trait List {
     type Row;
     /// A row as the columns of the report read it.
     type Line: 'static;
-    /// The position of a row in the list; smaller comes first. No two rows of a service have the same key.
+    /// The position of a row in the list; smaller comes first. No two rows of a service have the
+    /// same key.
     type Key: Position;
 
     fn kind(&self) -> &'static Kind<InService<Self::Line>>;
 
     /// Fetches at most `limit` rows after `after`, in the order of the list.
     ///
-    /// Services can run different versions, so judge each row here, while the rules of its own service are at hand.
+    /// Services can run different versions, so judge each row here, while the rules of its own
+    /// service are at hand.
     #[allow(
         async_fn_in_trait,
         reason = "only ever called with static dispatch on one thread"
@@ -82,12 +85,14 @@ pub trait List {
         shown: &Shown,
     ) -> Result<Vec<Self::Row>>;
 
-    /// Whether the list is read for each service in scope. Otherwise it is fetched once, and works without any service.
+    /// Whether the list is read for each service in scope. Otherwise it is fetched once, and works
+    /// without any service.
     fn needs_service(&self) -> bool {
         true
     }
 
-    /// Whether a cursor belongs to the requested sort order. Only lists with several orders need this.
+    /// Whether a cursor belongs to the requested sort order. Only lists with several orders need
+    /// this.
     fn in_order(&self, _place: &Self::Key) -> bool {
         true
     }
@@ -179,7 +184,8 @@ pub async fn run<L: List>(
     let mut steps = Vec::new();
     'pages: loop {
         let last_page = (rows.len() as u64) <= portion;
-        // When most rows are dropped, fetch larger portions: the server may have to scan all rows for each one.
+        // When most rows are dropped, fetch larger portions: the server may have to scan all rows
+        // for each one.
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
             portion = (portion * 8).min(LARGEST_PORTION);
         }

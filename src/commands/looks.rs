@@ -16,12 +16,13 @@ use crate::flags::reason::ActionReason;
 use crate::settings::Settings;
 use crate::store::Request;
 
-// These flags have their own argument ids, which keep them apart from the `--reason` that a change requires.
+// These flags have their own argument ids, which keep them apart from the `--reason` that a change
+// requires.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct LookFlags {
-    /// Reason for viewing, for the audit log. Views are logged in production and as listed by `whizbang policy show`
-    /// [env: WHIZBANG_REASON]
+    /// Reason for viewing, for the audit log. Views are logged in production and as listed by
+    /// `whizbang policy show` [env: WHIZBANG_REASON]
     #[arg(long = "reason", id = "look_reason", value_name = "TEXT")]
     pub reason: Option<String>,
     /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
@@ -49,7 +50,8 @@ impl LookFlags {
     }
 }
 
-/// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted command.
+/// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted
+/// command.
 fn line(text: &str) -> Option<String> {
     let text = text.trim();
     (!text.chars().all(|letter| letter == '.')).then(|| escape_terminal(text).into_owned())
@@ -91,7 +93,8 @@ pub async fn record(
         Err(error) => Err(error),
     };
     let Err(error) = recorded else { return };
-    // Without the `whizbang_operator` schema the default policy applies, which records views only in production.
+    // Without the `whizbang_operator` schema the default policy applies, which records views only
+    // in production.
     if error.status() == ExitStatus::Schema && !context.settings.is_production() {
         return;
     }

@@ -116,7 +116,8 @@ fn exit_status() -> String {
     }
     section.control("PP", []);
     section.text([roman(
-        "The check command is the exception. It always uses the monitoring plugin exit codes, even for errors: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.",
+        "The check command is the exception. It always uses the monitoring plugin exit codes, even \
+         for errors: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.",
     )]);
     section.to_roff()
 }

@@ -54,8 +54,8 @@ struct ServiceMetrics {
 impl Metrics {
     /// Prints or writes the metrics of each service in scope.
     ///
-    /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves the text file
-    /// unchanged.
+    /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves
+    /// the text file unchanged.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let file = self.destination(context.console)?;
         let (mut exposition, status) = match self.collect(context).await {
@@ -70,14 +70,16 @@ impl Metrics {
             up.into(),
         );
         exposition.append(&liveness);
-        // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
+        // Keep the old file. Its age reveals the problem, whereas missing metrics would go
+        // unnoticed.
         if file.is_none() || up {
             write(context.console, file, &exposition)?;
         }
         status
     }
 
-    /// One database must not silence the others, so the file is always written, and `whizbang_up` tells who is missing.
+    /// One database must not silence the others, so the file is always written, and `whizbang_up`
+    /// tells who is missing.
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let file = self.destination(fleet.console)?;
         let answers = fleet.ask(async |context| {
@@ -110,7 +112,8 @@ impl Metrics {
         Ok(status)
     }
 
-    /// Opens the file, if there is one, so that it is known to be writable before any database is asked.
+    /// Opens the file, if there is one, so that it is known to be writable before any database is
+    /// asked.
     fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
         if console.layout().format != Format::Table {
             return Err(
@@ -485,7 +488,8 @@ static FAMILIES: &[Family] = &[
     ),
     Family::gauge(
         "whizbang_check_state",
-        "State of each `whizbang check` check with its default thresholds: 0 ok, 1 warning, 2 critical, 3 unknown.",
+        "State of each `whizbang check` check with its default thresholds: 0 ok, 1 warning, 2 \
+         critical, 3 unknown.",
     ),
     Family::gauge(
         "whizbang_check_acknowledged",
@@ -526,7 +530,8 @@ static FAMILIES: &[Family] = &[
     ),
     Family::gauge(
         "whizbang_unrecovered_dead_letters_by_type",
-        "Dead letters that are neither recovered nor given up, by message type; less frequent types are grouped as other.",
+        "Dead letters that are neither recovered nor given up, by message type; less frequent \
+         types are grouped as other.",
     ),
     Family::gauge(
         "whizbang_instances",

@@ -1,7 +1,7 @@
 //! The commands, with a folder for each noun and a file for each verb.
 //!
-//! A file holds the clap arguments, the `Kind` of its report, and `run`. The rules of the commands that change
-//! something are in `changes::verbs`.
+//! A file holds the clap arguments, the `Kind` of its report, and `run`. The rules of the commands
+//! that change something are in `changes::verbs`.
 
 pub mod audit;
 pub mod backlog;

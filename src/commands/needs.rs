@@ -1,4 +1,5 @@
-//! What needs attention in a service, according to the checks. `overview`, `watch` and `report` share this list.
+//! What needs attention in a service, according to the checks. `overview`, `watch` and `report`
+//! share this list.
 
 use super::vitals::Vitals;
 use crate::checks::Finding;

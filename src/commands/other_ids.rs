@@ -8,7 +8,8 @@ use crate::context::Context;
 use crate::error::Result;
 use crate::store::service::other_ids;
 
-/// For each id, a sentence that says what it is and which command takes it. Unknown ids are left out.
+/// For each id, a sentence that says what it is and which command takes it. Unknown ids are left
+/// out.
 pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());

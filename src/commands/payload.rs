@@ -59,8 +59,8 @@ impl Payload {
         Ok(Self { raw, redactor })
     }
 
-    /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
-    /// are still shown, redacted by the built-in keys.
+    /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration
+    /// cannot be read, they are still shown, redacted by the built-in keys.
     pub fn for_record(settings: &Settings, raw: bool) -> Self {
         Self {
             raw,
@@ -90,9 +90,11 @@ impl Payload {
                 self.redactor.redact(&mut value);
                 Cell::Json(value)
             }
-            // The JSON is nested too deeply for the parser. Keys cannot be told from values, so nothing is shown.
+            // The JSON is nested too deeply for the parser. Keys cannot be told from values, so
+            // nothing is shown.
             Err(_) => Cell::text(
-                "[redacted: nested too deeply to check for sensitive values; use `--raw` to show it]",
+                "[redacted: nested too deeply to check for sensitive values; use `--raw` to show \
+                 it]",
             ),
         }
     }

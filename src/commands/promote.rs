@@ -1,4 +1,5 @@
-//! `whizbang promote`: moves work rows to the dead letters, where they block nothing and nothing is lost.
+//! `whizbang promote`: moves work rows to the dead letters, where they block nothing and nothing is
+//! lost.
 
 use clap::Args;
 
@@ -37,7 +38,8 @@ pub struct Promote {
     /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,
-    /// Let the service requeue the messages automatically; they return to the end of their streams in no particular order, and builds before October 2026 also drop columns
+    /// Let the service requeue the messages automatically; they return to the end of their streams
+    /// in no particular order, and builds before October 2026 also drop columns
     #[arg(long)]
     let_service_recover: bool,
     /// Also move all later messages in their streams, in reverse order so none can run meanwhile
@@ -75,7 +77,8 @@ impl Promote {
         };
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
             context.console.warn(
-                "`--failure-reason` sets the reason on the new dead letters; to filter rows by reason, use `--failed-with`",
+                "`--failure-reason` sets the reason on the new dead letters; to filter rows by \
+                 reason, use `--failed-with`",
             );
         }
         let author = Author::of(context, Action::Promote, &self.change)?;

@@ -18,7 +18,8 @@ use crate::flags::reason::ChangeFlags;
 pub struct Replay {
     #[command(flatten)]
     selection: Selection<DeadLetterFlags>,
-    /// Hold a plan's dead letters until they are replayed, so the service doesn't requeue them first
+    /// Hold a plan's dead letters until they are replayed, so the service doesn't requeue them
+    /// first
     #[arg(long, help_heading = "Replay")]
     reserve: bool,
     /// Wait until each message succeeds or fails again, then report the results

@@ -1,4 +1,5 @@
-//! The arguments of `whizbang runner`. It executes command lines, so the rest is in `run/runner.rs`.
+//! The arguments of `whizbang runner`. It executes command lines, so the rest is in
+//! `run/runner.rs`.
 
 use std::time::Duration;
 
@@ -16,7 +17,8 @@ pub struct Runner {
     pub interval: Duration,
 }
 
-/// A request stays valid until the next run, so a long interval would let a forgotten one run by surprise.
+/// A request stays valid until the next run, so a long interval would let a forgotten one run by
+/// surprise.
 fn parse_interval(text: &str) -> Result<Duration, String> {
     let interval = parse_duration(text).map_err(|problem| problem.to_string())?;
     (1..=3600)

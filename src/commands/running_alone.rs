@@ -16,7 +16,8 @@ pub struct AloneFlags {
 impl AloneFlags {
     /// Takes the named locks on a second connection. They are released when the result is dropped.
     ///
-    /// If another run holds one, this fails with conflict (6), or returns `None` with `--skip-if-running`.
+    /// If another run holds one, this fails with conflict (6), or returns `None` with
+    /// `--skip-if-running`.
     pub async fn lock(
         self,
         context: &mut Context<'_>,

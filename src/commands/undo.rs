@@ -43,7 +43,8 @@ pub struct Undo {
     change: ChangeFlags,
 }
 
-// Accepted so that old scripts keep working. An undo restores each row as it was, which no longer needs an override.
+// Accepted so that old scripts keep working. An undo restores each row as it was, which no longer
+// needs an override.
 #[derive(Args, Clone, Copy, Debug)]
 struct ObsoleteFlags {
     /// No effect; the attempt count is kept by default
@@ -131,7 +132,8 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
     let read = async |tx: &mut ReadTx<'_>| last_change(tx, &actor).await;
     let (last, unfinished) = context.store.read(read).await?;
-    // Operation ids sort by time. If the unfinished operation is itself the last change, `check` reports that instead.
+    // Operation ids sort by time. If the unfinished operation is itself the last change, `check`
+    // reports that instead.
     if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
         context.console.warn(&format!(
             "you have a more recent unfinished operation; resume it with {}",

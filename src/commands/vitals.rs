@@ -1,6 +1,7 @@
 //! The state of a service as `overview`, `watch` and `metrics` report it.
 //!
-//! It comes from the checks of `check`, so all four commands agree. An unreadable part does not affect the others.
+//! It comes from the checks of `check`, so all four commands agree. An unreadable part does not
+//! affect the others.
 
 use super::needs::unknown;
 use crate::checks::{Cached, CheckOptions, Finding, Round, run_all_checks};
@@ -212,7 +213,8 @@ impl Vitals {
             .find(|finding| finding.name == "standby")
     }
 
-    /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent instance is gone.
+    /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent
+    /// instance is gone.
     pub fn instances(&self) -> Option<(i64, i64)> {
         let instances = &self.circumstances.as_ref()?.instances;
         let live = instances.iter().filter(|instance| instance.live).count();

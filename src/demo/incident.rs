@@ -1,4 +1,5 @@
-//! Builds the demo incident from SQL files. Never use this on a real service, because it writes without a record.
+//! Builds the demo incident from SQL files. Never use this on a real service, because it writes
+//! without a record.
 
 use std::time::Duration;
 
@@ -45,7 +46,8 @@ pub struct TourIds {
     pub last_operation: Uuid,
 }
 
-/// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new one is complete.
+/// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new
+/// one is complete.
 pub async fn create(server: &Server) -> Result<()> {
     let building = "shop_building";
     let mut maintenance = connect(server, "postgres").await?;
@@ -73,9 +75,10 @@ pub async fn create(server: &Server) -> Result<()> {
     }
     run(&mut connection, "COMMIT; ANALYZE").await?;
     connection.close().await.map_err(failure)?;
-    // Dropping or renaming a database waits only five seconds for sessions to end, which is too short on a busy
-    // machine.
-    let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname IN ('shop', 'shop_building')";
+    // Dropping or renaming a database waits only five seconds for sessions to end, which is too
+    // short on a busy machine.
+    let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity \
+                        WHERE datname IN ('shop', 'shop_building')";
     run(&mut maintenance, end_sessions).await?;
     run(
         &mut maintenance,
@@ -91,8 +94,8 @@ pub async fn create(server: &Server) -> Result<()> {
 
 /// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
 ///
-/// The loop runs in an abandoned session. It sends nothing, so the server never notices that the client is gone. It
-/// ends with the server or the database.
+/// The loop runs in an abandoned session. It sends nothing, so the server never notices that the
+/// client is gone. It ends with the server or the database.
 pub async fn keep_alive(server: &Server) -> Result<()> {
     let mut watching = connect(server, DATABASE).await?;
     if has_heartbeats(&mut watching).await? {

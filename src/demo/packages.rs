@@ -1,4 +1,5 @@
-//! Installs PostgreSQL and PgBouncer with the system's package manager. The caller is responsible for getting consent.
+//! Installs PostgreSQL and PgBouncer with the system's package manager. The caller is responsible
+//! for getting consent.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -92,7 +93,8 @@ pub struct Installation {
 }
 
 impl Installation {
-    /// Builds the commands for the first package manager on `path` that this user may use. It runs nothing.
+    /// Builds the commands for the first package manager on `path` that this user may use. It runs
+    /// nothing.
     fn with(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
         let there =
             |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
@@ -126,7 +128,8 @@ impl Installation {
         })
     }
 
-    /// Runs the commands. Their output goes to standard error, because standard output is for reports.
+    /// Runs the commands. Their output goes to standard error, because standard output is for
+    /// reports.
     fn run(&self) -> Result<()> {
         for words in &self.commands {
             let failed = |why: String| {
@@ -167,8 +170,8 @@ impl fmt::Display for Installation {
     }
 }
 
-/// Returns the result of `find`, installing `packages` first if needed and if `agree` allows it. Errors name the first
-/// package as the missing one.
+/// Returns the result of `find`, installing `packages` first if needed and if `agree` allows it.
+/// Errors name the first package as the missing one.
 pub fn ensure<T>(
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,

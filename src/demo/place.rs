@@ -10,8 +10,8 @@ use super::server::{Account, Server};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, demo_config_path};
 
-/// The server's folder when root runs the demo, because the server runs as another user who cannot enter root's state
-/// folder.
+/// The server's folder when root runs the demo, because the server runs as another user who cannot
+/// enter root's state folder.
 const FOLDER_FOR_ROOT: &str = "/var/lib/whizbang/demo";
 
 /// The incident's sagas and invariants.
@@ -26,8 +26,8 @@ pub struct DemoPaths {
 }
 
 impl DemoPaths {
-    /// Uses `WHIZBANG_DEMO_DIR`, or else the state folder. The server's files go to `/var/lib` if its user cannot reach
-    /// the state folder.
+    /// Uses `WHIZBANG_DEMO_DIR`, or else the state folder. The server's files go to `/var/lib` if
+    /// its user cannot reach the state folder.
     pub fn of(env: &Env) -> Result<Self> {
         let config = demo_config_path(env).ok_or_else(|| {
             Error::config("no home directory found").hint("set WHIZBANG_DEMO_DIR to a directory")
@@ -49,7 +49,11 @@ impl DemoPaths {
         let url = server.url(DATABASE);
         let approver = server.url_as(APPROVER, DATABASE);
         let text = format!(
-            "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n[profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n# The approver, who logs in with a different database role.\n[profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n{SAGAS}"
+            "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n\
+             [profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n\
+             # The approver, who logs in with a different database role.\n\
+             [profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\n\
+             environment = \"demo\"\n\n{SAGAS}"
         );
         self.config
             .parent()

@@ -1,6 +1,7 @@
 //! Simulates the service's instances in the demo.
 //!
-//! The outage is over: messages that hit broker errors or timeouts now succeed, while bad messages fail again.
+//! The outage is over: messages that hit broker errors or timeouts now succeed, while bad messages
+//! fail again.
 
 use std::time::{Duration, Instant};
 
@@ -35,7 +36,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// A generous limit for finishing the last batch.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Short timeouts and leases keep the worker from waiting on a user's locks or holding unfinished rows.
+/// Short timeouts and leases keep the worker from waiting on a user's locks or holding unfinished
+/// rows.
 const LIMITS: &str =
     "SET search_path = orders; SET lock_timeout = '1s'; SET statement_timeout = '5s'";
 const LEASE: Duration = Duration::from_secs(10);
@@ -84,8 +86,8 @@ impl Until {
     }
 }
 
-/// Works as each registered instance until the time is up or `interrupted` returns true. Fails on an incident from
-/// another version.
+/// Works as each registered instance until the time is up or `interrupted` returns true. Fails on
+/// an incident from another version.
 pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool) -> Result<Tally> {
     let mut tally = Tally::default();
     let begun = Instant::now();

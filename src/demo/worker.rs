@@ -15,9 +15,9 @@ use crate::store::service::whizbang_schema::Shape;
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const CAP: i32 = 10;
 
-/// The service's recovery from era E on. The database restores outbox messages and projection items. For the rest, C#
-/// unwraps the message type, and derives the handler and the flags from it. Here, every type except `..Command` is an
-/// event, and a `..Signal` is an ephemeral one.
+/// The service's recovery from era E on. The database restores outbox messages and projection
+/// items. For the rest, C# unwraps the message type, and derives the handler and the flags from it.
+/// Here, every type except `..Command` is an event, and a `..Signal` is an ephemeral one.
 const RECOVER_FROM_E_ON: &str = r#"
     SELECT CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN EXISTS (
         SELECT FROM store_inbox_messages(jsonb_build_array(jsonb_build_object(
@@ -40,7 +40,8 @@ const RECOVER_FROM_E_ON: &str = r#"
          LATERAL (SELECT split_part(sent.type, ',', 1)) AS type (name)
     WHERE d.dead_letter_id = $1"#;
 
-/// An instance of the service. It has its own connection, whose search path begins with the service's schema.
+/// An instance of the service. It has its own connection, whose search path begins with the
+/// service's schema.
 pub struct Worker {
     connection: PgConnection,
     instance: Uuid,
@@ -122,7 +123,8 @@ impl Worker {
             .await
     }
 
-    /// This instance's position among the live instances, ordered by id, and their number (facts §1.7).
+    /// This instance's position among the live instances, ordered by id, and their number
+    /// (facts §1.7).
     async fn rank(&mut self) -> Result<(i32, i32)> {
         let row = sqlx::query(
             "SELECT (count(*) FILTER (WHERE instance_id < $1))::int, count(*)::int
@@ -161,7 +163,8 @@ impl Worker {
 
     /// Completes rows and returns those that this worker still held.
     ///
-    /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from are settled too.
+    /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from
+    /// are settled too.
     pub async fn complete(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match (table, self.shape >= Shape::E) {
             (WorkTable::Outbox, true) => {
@@ -179,7 +182,8 @@ impl Worker {
                      WHERE event_work_id = ANY ($1) AND instance_id = $2 FOR UPDATE) AS held"
             }
             (WorkTable::Outbox, _) => {
-                "DELETE FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 RETURNING message_id"
+                "DELETE FROM wh_outbox WHERE message_id = ANY ($1) AND instance_id = $2 \
+                 RETURNING message_id"
             }
             (WorkTable::Inbox, _) if self.shape >= Shape::D => {
                 "DELETE FROM wh_inbox i USING wh_inbox_state s
@@ -187,7 +191,8 @@ impl Worker {
                  RETURNING i.message_id"
             }
             (WorkTable::Inbox, _) => {
-                "DELETE FROM wh_inbox WHERE message_id = ANY ($1) AND instance_id = $2 RETURNING message_id"
+                "DELETE FROM wh_inbox WHERE message_id = ANY ($1) AND instance_id = $2 \
+                 RETURNING message_id"
             }
             (WorkTable::Perspective, _) => {
                 "DELETE FROM wh_perspective_events WHERE event_work_id = ANY ($1) AND instance_id = $2
@@ -201,7 +206,8 @@ impl Worker {
             .await
     }
 
-    /// Moves a row to the dead letters, as if it had reached the cap. Returns `None` if the row is gone.
+    /// Moves a row to the dead letters, as if it had reached the cap. Returns `None` if the row is
+    /// gone.
     pub async fn dead_letter(
         &mut self,
         table: WorkTable,
@@ -219,24 +225,27 @@ impl Worker {
             .await
     }
 
-    /// Finds the rows to give up without running them. The outbox gives up at the cap, other tables past it.
-    /// Projections count failures if that column exists.
+    /// Finds the rows to give up without running them. The outbox gives up at the cap, other tables
+    /// past it. Projections count failures if that column exists.
     pub async fn past_cap(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match (table, self.shape >= Shape::D) {
             (WorkTable::Outbox, _) => {
                 "SELECT message_id FROM wh_outbox WHERE message_id = ANY ($1) AND attempts >= $2"
             }
             (WorkTable::Inbox, true) => {
-                "SELECT message_id FROM wh_inbox_state WHERE message_id = ANY ($1) AND attempts > $2"
+                "SELECT message_id FROM wh_inbox_state \
+                 WHERE message_id = ANY ($1) AND attempts > $2"
             }
             (WorkTable::Inbox, _) => {
                 "SELECT message_id FROM wh_inbox WHERE message_id = ANY ($1) AND attempts > $2"
             }
             (WorkTable::Perspective, true) => {
-                "SELECT event_work_id FROM wh_perspective_events WHERE event_work_id = ANY ($1) AND failures > $2"
+                "SELECT event_work_id FROM wh_perspective_events \
+                 WHERE event_work_id = ANY ($1) AND failures > $2"
             }
             (WorkTable::Perspective, _) => {
-                "SELECT event_work_id FROM wh_perspective_events WHERE event_work_id = ANY ($1) AND attempts > $2"
+                "SELECT event_work_id FROM wh_perspective_events \
+                 WHERE event_work_id = ANY ($1) AND attempts > $2"
             }
         };
         sqlx::query_scalar(sql)
@@ -246,7 +255,8 @@ impl Worker {
             .await
     }
 
-    /// Runs the service's recovery. Returns each due dead letter and whether its message was restored.
+    /// Runs the service's recovery. Returns each due dead letter and whether its message was
+    /// restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
         let sql = if self.shape >= Shape::E {
             RECOVER_FROM_E_ON

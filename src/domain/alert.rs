@@ -21,8 +21,8 @@ pub struct Alert {
 
 #[derive(Clone, Debug)]
 pub struct Problem {
-    /// The same in every run that finds this problem. `None` if it is reported only once, so that its absence from the
-    /// next run doesn't mean that it has cleared.
+    /// The same in every run that finds this problem. `None` if it is reported only once, so that
+    /// its absence from the next run doesn't mean that it has cleared.
     pub key: Option<String>,
     pub state: State,
     /// How many things are affected, or 0 if that isn't counted.
@@ -69,8 +69,8 @@ impl Alert {
 
     /// Decides whether to post, and returns what to remember afterwards.
     ///
-    /// It is worse if there is a new problem, a higher state, or twice the count. Otherwise a backlog that keeps
-    /// growing would post on every run.
+    /// It is worse if there is a new problem, a higher state, or twice the count. Otherwise a
+    /// backlog that keeps growing would post on every run.
     pub fn news(&self, before: &Posted) -> (Option<Event>, Posted) {
         let posted = |problem: &Problem| {
             let (state, count) = before.problems.get(problem.key.as_ref()?)?;

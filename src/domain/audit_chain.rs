@@ -1,4 +1,5 @@
-//! The audit chain: each record holds the hash of the record before it, so that a changed or missing record shows.
+//! The audit chain: each record holds the hash of the record before it, so that a changed or
+//! missing record shows.
 //!
 //! hash = sha256(previous hash, sequence in decimal, newline, body).
 
@@ -100,7 +101,8 @@ impl Chain {
         Ok(())
     }
 
-    /// Compares the last record with the chain's head. The error names the first missing or extra record.
+    /// Compares the last record with the chain's head. The error names the first missing or extra
+    /// record.
     pub fn finish(&self, head_sequence: i64, head_hash: &[u8]) -> Result<(), (i64, Break)> {
         match head_sequence {
             head if head > self.sequence => Err((self.sequence + 1, Break::Missing)),

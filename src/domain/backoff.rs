@@ -1,7 +1,7 @@
 //! When the service retries a failed row, and when it gives the row up (facts §3.2, §3.3).
 //!
-//! The counters are those in the row after its last failure: `attempts`, or `failures` for projections that have that
-//! column.
+//! The counters are those in the row after its last failure: `attempts`, or `failures` for
+//! projections that have that column.
 
 use std::time::Duration;
 
@@ -18,7 +18,8 @@ pub const SETTLED_AT: i64 = 4;
 /// The service's default for the number of attempts, in all three tables.
 pub const DEFAULT_MAX_ATTEMPTS: i32 = 10;
 
-/// The delay after the failure that brought the counter to `attempts`: 30 s × min(2^min(attempts, 10), 10).
+/// The delay after the failure that brought the counter to `attempts`: 30 s × min(2^min(attempts,
+/// 10), 10).
 pub fn delay(attempts: i32) -> Duration {
     let exponent = u32::try_from(attempts.clamp(0, 10)).unwrap_or_default();
     Duration::from_secs(BASE_SECONDS * MAX_FACTOR.min(1 << exponent))
@@ -34,14 +35,15 @@ pub enum Wait {
         /// The time of the failure, assuming that the back-off set the schedule.
         failed_at: Instant,
     },
-    /// Scheduled by the application or an operator: the row never failed, or waits longer than a back-off would.
+    /// Scheduled by the application or an operator: the row never failed, or waits longer than a
+    /// back-off would.
     Planned,
 }
 
 /// Explains `scheduled_for` of a row. `failed` is the Failed bit.
 ///
-/// No column holds the time of the failure, so it is worked out backwards from the rule; a time that an operator
-/// set within the same few minutes cannot be told apart from a back-off.
+/// No column holds the time of the failure, so it is worked out backwards from the rule; a time
+/// that an operator set within the same few minutes cannot be told apart from a back-off.
 pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now: Instant) -> Wait {
     let Some(scheduled_for) = scheduled_for.filter(|time| *time > now) else {
         return Wait::Due;
@@ -87,16 +89,17 @@ pub enum Counter {
 
 /// How many more tries a row gets before the claim that dead-letters it, with the service's cap.
 ///
-/// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so at attempt `cap +
-/// 1`. [`Counter::Failures`] is assumed to follow the same "more than cap" rule.
+/// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so
+/// at attempt `cap + 1`. [`Counter::Failures`] is assumed to follow the same "more than cap" rule.
 pub fn tries_left(table: WorkTable, counter: Counter, count: i32, cap: i32) -> i64 {
     (last_try(table, counter, cap) - i64::from(count)).max(0)
 }
 
-/// The shortest time until the service can dead-letter a retrying row, after which its followers run.
+/// The shortest time until the service can dead-letter a retrying row, after which its followers
+/// run.
 ///
-/// It assumes that a worker claims the row as soon as it is due, that each try fails at once, and that the failure is
-/// reported. `None` for a parked row, which never fails by itself.
+/// It assumes that a worker claims the row as soon as it is due, that each try fails at once, and
+/// that the failure is reported. `None` for a parked row, which never fails by itself.
 pub fn dies_in(
     table: WorkTable,
     counter: Counter,
@@ -178,7 +181,8 @@ mod tests {
         // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
         assert_eq!(dies(WorkTable::Inbox, 9, None), Some(secs(300)));
         assert_eq!(dies(WorkTable::Outbox, 9, None), Some(secs(0)));
-        // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five minutes each.
+        // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five
+        // minutes each.
         assert_eq!(
             dies(WorkTable::Outbox, 0, None),
             Some(secs(60 + 120 + 240 + 6 * 300))

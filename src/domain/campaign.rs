@@ -1,5 +1,5 @@
-//! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead letters that it holds
-//! for one error, and releases the rest in waves when these succeed.
+//! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead
+//! letters that it holds for one error, and releases the rest in waves when these succeed.
 
 use super::printed::command;
 use super::tools::instant::Instant;
@@ -85,10 +85,12 @@ impl Cohort {
         let running = self.campaign.as_ref().filter(|_| self.is_running())?;
         let what = match (probe, running.verdict) {
             (true, CampaignVerdict::Pending) => {
-                "it is a probe in the service's canary campaign for this error, and replaying it may skew the campaign's verdict"
+                "it is a probe in the service's canary campaign for this error, and replaying it \
+                 may skew the campaign's verdict"
             }
             _ => {
-                "the service is running a canary campaign for this error and may requeue the same messages itself"
+                "the service is running a canary campaign for this error and may requeue the same \
+                 messages itself"
             }
         };
         Some(format!("{what}; see {}", command!("dlq campaigns")))

@@ -41,7 +41,8 @@ impl Declaration {
         }
     }
 
-    /// Mark a command like this only if it opens no file other than an id list, and starts no program but a saga's.
+    /// Mark a command like this only if it opens no file other than an id list, and starts no
+    /// program but a saga's.
     const fn or_requests(self) -> Self {
         Self {
             can_be_requested: true,

@@ -75,8 +75,8 @@ impl Action {
         matches!(self, Self::Compensate | Self::Complete)
     }
 
-    /// Whether `undo` takes it back. Deleted rows have a `restore` of their own, and an undo is reversed by making the
-    /// change again.
+    /// Whether `undo` takes it back. Deleted rows have a `restore` of their own, and an undo is
+    /// reversed by making the change again.
     pub const fn can_be_undone(self) -> bool {
         !matches!(
             self,
@@ -276,7 +276,8 @@ impl<F> Planned<F> {
         Self::no_row(named, Objection::new("ambiguous", message))
     }
 
-    /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its problem.
+    /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its
+    /// problem.
     pub fn unreadable(named: Uuid, target: Target, why: &str) -> Self {
         let objection = Objection::new("unreadable", format!("the row could not be read: {why}"));
         Self {

@@ -1,6 +1,7 @@
 //! Finds the correlation and trace ids that link the messages of one request.
 //!
-//! We do not know where a service stores them, so any key with a matching name counts, in metadata or hops.
+//! We do not know where a service stores them, so any key with a matching name counts, in metadata
+//! or hops.
 
 use serde_json::Value;
 

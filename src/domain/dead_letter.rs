@@ -7,7 +7,8 @@ use super::status::{Disposition, RecoveryStatus};
 use super::tables::SourceTable;
 use super::tools::instant::Instant;
 
-/// Whether a generation names a build. The event store uses a fixed one for the events that it refuses (facts §1.17).
+/// Whether a generation names a build. The event store uses a fixed one for the events that it
+/// refuses (facts §1.17).
 pub fn is_build(generation: &str) -> bool {
     generation != "whizbang/event-store-copy"
 }
@@ -50,10 +51,11 @@ pub struct DeadLetter {
 /// How the service recovers dead letters by itself, which changed over time (facts §3.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryRules {
-    /// Whether the sweep for a new generation skips held dead letters, as it has since September 2026. Older services
-    /// skip only disposition 2 and status 4.
+    /// Whether the sweep for a new generation skips held dead letters, as it has since
+    /// September 2026. Older services skip only disposition 2 and status 4.
     pub sweep_keeps_held: bool,
-    /// A recovered message keeps the id of its dead letter, which stays at status 1 until the message was handled.
+    /// A recovered message keeps the id of its dead letter, which stays at status 1 until the
+    /// message was handled.
     pub follows_message: bool,
 }
 
@@ -124,8 +126,8 @@ impl Next {
             (_, Disposition::MARK_PERMANENTLY_FAILED) => Self::GivenUp,
             (RecoveryStatus::HELD, _) if rules.sweep_keeps_held => Self::HeldUntilCampaign,
             (RecoveryStatus::HELD, _) => Self::HeldUntilDeploy,
-            // If the service does not know this table, it cannot recover the message (facts §3.1). A newer service may
-            // know it.
+            // If the service does not know this table, it cannot recover the message (facts §3.1).
+            // A newer service may know it.
             _ if SourceTable::from_wh_name(source_table).is_none() => Self::Unknown,
             (RecoveryStatus::PENDING, _) => Self::Service(next_recovery_at),
             (RecoveryStatus::RECOVERING, _) => Self::Interrupted,
@@ -133,8 +135,8 @@ impl Next {
         }
     }
 
-    /// Whether the service will or may recover the message: at a scan, after a deploy, in a campaign, or by finishing
-    /// an interrupted recovery.
+    /// Whether the service will or may recover the message: at a scan, after a deploy, in a
+    /// campaign, or by finishing an interrupted recovery.
     pub fn comes_back(self) -> bool {
         matches!(
             self,

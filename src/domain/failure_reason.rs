@@ -2,7 +2,8 @@
 
 use super::tools::numbered::{Names, numbered};
 
-/// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as they are.
+/// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as
+/// they are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FailureReason(i32);
 
@@ -103,7 +104,8 @@ impl FailureReason {
     pub const AWAITING_RESTORE: Self = Self(27);
     /// 28: a permission check denied this message.
     pub const RECEPTOR_DENIED: Self = Self(28);
-    /// 29: a permission check set this message aside for review. The receptor keeps handling others.
+    /// 29: a permission check set this message aside for review. The receptor keeps handling
+    /// others.
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
     /// 30: no failure. A received event waits for an earlier one of its stream.
     pub const AWAITING_STREAM_HEAD: Self = Self(30);

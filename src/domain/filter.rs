@@ -1,5 +1,5 @@
-//! Which dead letters or work rows a command is about. One filter type drives list, count and change, so that the three
-//! cannot disagree.
+//! Which dead letters or work rows a command is about. One filter type drives list, count and
+//! change, so that the three cannot disagree.
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -15,12 +15,13 @@ use super::tools::bound::Bound;
 use super::tools::glob::Glob;
 use super::tools::json_path::WhereClause;
 
-/// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with several values is met
-/// by any one of them, and a condition without values by every row.
+/// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with
+/// several values is met by any one of them, and a condition without values by every row.
 #[derive(Clone, Debug, Default)]
 pub struct MessageFilter {
     pub failure_reasons: Vec<FailureReason>,
-    /// A perspective event has no type in its work table, so its perspective's name is matched instead.
+    /// A perspective event has no type in its work table, so its perspective's name is matched
+    /// instead.
     pub message_types: Vec<Glob>,
     pub destinations: Vec<Glob>,
     pub perspectives: Vec<Glob>,
@@ -51,7 +52,8 @@ impl MessageFilter {
         self.signatures.is_empty() || self.admits_signature(error.and_then(signature))
     }
 
-    /// Whether a message with this error and verdict passes the conditions that the database cannot judge.
+    /// Whether a message with this error and verdict passes the conditions that the database cannot
+    /// judge.
     pub fn admits(&self, error: Option<&str>, judgement: Option<&Judgement>) -> bool {
         self.admits_error(error) && self.admits_verdict(judgement.map(|found| found.verdict))
     }
@@ -77,7 +79,8 @@ impl MessageFilter {
         })
     }
 
-    /// Whether a condition looks into error texts or bodies, which takes far longer than comparing a column.
+    /// Whether a condition looks into error texts or bodies, which takes far longer than comparing
+    /// a column.
     pub fn searches(&self) -> bool {
         !(self.error_contains.is_empty()
             && self.error_matches.is_empty()
@@ -102,7 +105,8 @@ impl MessageFilter {
             .collect()
     }
 
-    /// Whether there is a condition that the database can check. It cannot check signatures and verdicts.
+    /// Whether there is a condition that the database can check. It cannot check signatures and
+    /// verdicts.
     pub fn narrows(&self) -> bool {
         let Self {
             failure_reasons,

@@ -1,12 +1,13 @@
-//! Findings: violations of invariants, tracked from the first check that sees one to the first that no longer does.
+//! Findings: violations of invariants, tracked from the first check that sees one to the first that
+//! no longer does.
 
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::tools::instant::Instant;
 
-/// A finding is open if the last conclusive check saw it, and closed if not. It is resolved if a person settled it and
-/// its details have not changed since.
+/// A finding is open if the last conclusive check saw it, and closed if not. It is resolved if a
+/// person settled it and its details have not changed since.
 pub const STATES: [&str; 3] = ["open", "closed", "resolved"];
 
 #[derive(Clone, Debug)]
@@ -42,7 +43,8 @@ pub struct Finding {
     pub evidence: Option<String>,
     /// The operation that resolved it.
     pub operation_id: Option<Uuid>,
-    /// Whether resolving it needs approval because money is at risk. Our schema decides and enforces this.
+    /// Whether resolving it needs approval because money is at risk. Our schema decides and
+    /// enforces this.
     pub needs_approval: bool,
 }
 

@@ -1,4 +1,5 @@
-//! The followers of a work row (facts §4): how many rows a park would freeze, and a promote or retry would free.
+//! The followers of a work row (facts §4): how many rows a park would freeze, and a promote or
+//! retry would free.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +47,8 @@ pub struct RowsBehind {
     pub rest: Option<RemainingRows>,
 }
 
-/// The rows that still block the queue, or wait for their own schedule, once another row has left it.
+/// The rows that still block the queue, or wait for their own schedule, once another row has left
+/// it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RemainingRows {
     pub rows: u64,

@@ -110,7 +110,8 @@ pub fn age_bounds(now: Instant) -> Vec<Instant> {
         .collect()
 }
 
-/// Names an age bucket. `bucket` comes from `width_bucket`: the number of [`age_bounds`] at or before the row's time.
+/// Names an age bucket. `bucket` comes from `width_bucket`: the number of [`age_bounds`] at or
+/// before the row's time.
 ///
 /// [`Order::Descending`] puts the youngest first.
 pub fn age_name(bucket: usize) -> &'static str {

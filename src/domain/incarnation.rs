@@ -1,5 +1,5 @@
-//! A dead letter with all its details, and what the service will do with it. An incarnation is one failure of a
-//! message, which may be dead-lettered several times.
+//! A dead letter with all its details, and what the service will do with it. An incarnation is one
+//! failure of a message, which may be dead-lettered several times.
 
 use uuid::Uuid;
 
@@ -37,7 +37,8 @@ pub const NEVER_RAN: &str =
     "it never ran: maintenance closed it because its stream has no stored events";
 
 impl Incarnation {
-    /// Whether maintenance marked it as recovered without running it. Only the note shows that (facts §1.17).
+    /// Whether maintenance marked it as recovered without running it. Only the note shows that
+    /// (facts §1.17).
     pub fn never_ran(&self) -> bool {
         let mut notes = self.operator_notes.iter().flat_map(|notes| notes.lines());
         self.letter.recovered_at.is_some()
@@ -53,7 +54,9 @@ impl DeadLetter {
         match next {
             Next::Done => "nothing; it was recovered".to_owned(),
             Next::GivenUp => "nothing; it was given up".to_owned(),
-            Next::Held => "nothing; it is held until an operator acts, even after a deploy".to_owned(),
+            Next::Held => {
+                "nothing; it is held until an operator acts, even after a deploy".to_owned()
+            }
             Next::HeldUntilDeploy => format!(
                 "held until the next deploy makes it due again; then {}",
                 self.policy_sentence()
@@ -62,16 +65,17 @@ impl DeadLetter {
                 "held until an operator or a canary campaign acts, even after a deploy".to_owned()
             }
             Next::Interrupted => format!(
-                "nothing; its recovery never finished, and the service only requeues pending dead letters (run {} to make it pending again)",
+                "nothing; its recovery never finished, and the service only requeues pending dead \
+                 letters (run {} to make it pending again)",
                 command!("dlq retry-by-service {}", self.dead_letter_id).of(service)
             ),
-            Next::InQueue => {
-                "nothing; the message was requeued, and this dead letter will be settled once the service has handled it"
-                    .to_owned()
-            }
+            Next::InQueue => "nothing; the message was requeued, and this dead letter will be \
+                              settled once the service has handled it"
+                .to_owned(),
             Next::Service(_) => self.policy_sentence(),
             Next::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => format!(
-                "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't either, the dead letter stays in the recovering state",
+                "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't \
+                 either, the dead letter stays in the recovering state",
                 self.source_table
             ),
             Next::Unknown => {
@@ -105,6 +109,7 @@ pub fn scan_note(rules: RecoveryRules) -> String {
         ("its scope, priority and position in the stream", "")
     };
     format!(
-        "the service requeues due dead letters every {every} ({most}){rests}. A message requeued this way loses {loses}, which `replay` preserves{except}"
+        "the service requeues due dead letters every {every} ({most}){rests}. A message requeued \
+         this way loses {loses}, which `replay` preserves{except}"
     )
 }

@@ -24,7 +24,8 @@ pub struct RecommendedIndex {
     pub commands: &'static str,
 }
 
-/// The recommended indexes besides primary keys. Each applies only if its table has all the columns.
+/// The recommended indexes besides primary keys. Each applies only if its table has all the
+/// columns.
 pub const WANTED: [RecommendedIndex; 7] = [
     RecommendedIndex {
         table: "wh_outbox",
@@ -101,8 +102,8 @@ impl RecommendedIndex {
             }
     }
 
-    /// The statement that creates the index without stopping the service. `relation` is the quoted, schema-qualified
-    /// table name.
+    /// The statement that creates the index without stopping the service. `relation` is the quoted,
+    /// schema-qualified table name.
     pub fn statement(&self, relation: &str) -> String {
         let condition = if self.waiting {
             " WHERE processed_at IS NULL"
@@ -148,7 +149,8 @@ mod tests {
         let [outbox, ..] = WANTED;
         assert_eq!(
             outbox.statement("o.wh_outbox"),
-            "CREATE INDEX CONCURRENTLY ON o.wh_outbox (stream_id, created_at) WHERE processed_at IS NULL;"
+            "CREATE INDEX CONCURRENTLY ON o.wh_outbox (stream_id, created_at) \
+             WHERE processed_at IS NULL;"
         );
     }
 }

@@ -120,7 +120,8 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     if name.is_empty() || name.len() > 100 || name.starts_with('-') || !name.chars().all(plain) {
         return Some(
-            "invalid name; use up to 100 letters, digits, `-`, `_` and `.`, and don't start with `-`",
+            "invalid name; use up to 100 letters, digits, `-`, `_` and `.`, and don't start with \
+             `-`",
         );
     }
     BuiltIn::ALL
@@ -135,9 +136,11 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
 pub enum BuiltIn {
     /// Era D: an inbox row without a state row can never be claimed (facts §1.3).
     InboxWithoutState,
-    /// A dead letter is marked as recovered, but its message is not waiting and there is no sign that it ran.
+    /// A dead letter is marked as recovered, but its message is not waiting and there is no sign
+    /// that it ran.
     RecoveredButNowhere,
-    /// The same dead letter is in `public` and in the service's schema, and is still open in at least one (facts §0).
+    /// The same dead letter is in `public` and in the service's schema, and is still open in at
+    /// least one (facts §0).
     DeadLetterInTwoPlaces,
     /// A row is leased by an instance that is gone.
     LeaseOfGoneInstance,
@@ -151,7 +154,8 @@ pub enum BuiltIn {
     PastCapWithoutError,
     /// An at-most-once occurrence that failed blocks its stream indefinitely (facts §3.2, §4).
     StreamBlockedForEver,
-    /// The next maintenance, or one within a day, deletes an inbox row that nobody has run (facts §6.11).
+    /// The next maintenance, or one within a day, deletes an inbox row that nobody has run
+    /// (facts §6.11).
     InboxAboutToBeDeleted,
 }
 
@@ -189,27 +193,32 @@ impl BuiltIn {
         }
     }
 
-    /// The rule as a sentence. Violations are keyed by message id unless the sentence says otherwise.
+    /// The rule as a sentence. Violations are keyed by message id unless the sentence says
+    /// otherwise.
     pub const fn rule(self) -> &'static str {
         match self {
             Self::InboxWithoutState => "every inbox row has the state row required to claim it",
             Self::RecoveredButNowhere => {
-                "every recovered message has run or is queued (its projection has seen the event since recovery, and no inbox row with an unhandled type has disappeared)"
+                "every recovered message has run or is queued (its projection has seen the event \
+                 since recovery, and no inbox row with an unhandled type has disappeared)"
             }
             Self::DeadLetterInTwoPlaces => {
-                "no dead letter exists in both public and the service's schema, unless it is recovered in both; findings are keyed by dead letter"
+                "no dead letter exists in both public and the service's schema, unless it is \
+                 recovered in both; findings are keyed by dead letter"
             }
             Self::LeaseOfGoneInstance => {
                 "every lease belongs to an existing instance or expired less than 10 minutes ago"
             }
             Self::PerspectiveEventWithoutEvent => {
-                "every queued perspective event has its event in the event store within 5 minutes of arriving"
+                "every queued perspective event has its event in the event store within 5 minutes \
+                 of arriving"
             }
             Self::ParkedPastUntil => {
                 "a row parked until a set time is claimed within 5 minutes of that time"
             }
             Self::TwoUnrecoveredIncarnations => {
-                "each message has at most one dead letter that can still run, so the service can't run it twice"
+                "each message has at most one dead letter that can still run, so the service can't \
+                 run it twice"
             }
             Self::PastCapWithoutError => {
                 "every row that was claimed more than 10 times has reported an error"
@@ -282,7 +291,8 @@ impl Violation {
     }
 }
 
-/// Turns a query's rows into one violation per key, sorted by key. The error is a sentence fragment.
+/// Turns a query's rows into one violation per key, sorted by key. The error is a sentence
+/// fragment.
 pub fn violations(
     rows: impl IntoIterator<Item = BTreeMap<String, Option<String>>>,
 ) -> Result<Vec<Violation>, String> {

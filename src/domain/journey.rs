@@ -208,8 +208,8 @@ impl Visit<'_> {
         self.rows.dead_letter_home == self.rows.service
     }
 
-    /// When the message was first dead-lettered from `table`. Shared dead letters do not name their service, so they do
-    /// not count.
+    /// When the message was first dead-lettered from `table`. Shared dead letters do not name their
+    /// service, so they do not count.
     fn died_in(&self, table: &str) -> Option<Instant> {
         let letters = self.rows.dead.iter().map(|row| &row.letter);
         let letters =
@@ -253,8 +253,8 @@ impl Visit<'_> {
             .min()
     }
 
-    /// Whether this service may be the sender. Receivers store the event too, so a stored event only counts if the
-    /// service has no receipt although it would still remember one.
+    /// Whether this service may be the sender. Receivers store the event too, so a stored event
+    /// only counts if the service has no receipt although it would still remember one.
     fn may_have_sent(&self) -> bool {
         let recent = self
             .stored_at()
@@ -280,7 +280,8 @@ impl Visit<'_> {
         })
     }
 
-    /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that it was published.
+    /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that
+    /// it was published.
     fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<Step> {
         let kept = self
             .row(WorkTable::Outbox)
@@ -311,7 +312,8 @@ impl Visit<'_> {
         })
     }
 
-    /// The steps for the message's current state. No row says when that state began, so they come last.
+    /// The steps for the message's current state. No row says when that state began, so they come
+    /// last.
     fn pending(&self) -> Vec<Step> {
         let mut steps = Vec::new();
         for row in self
@@ -355,7 +357,8 @@ impl Visit<'_> {
                 .unwrap_or(letter.source_table.trim_start_matches("wh_"));
             let detail = format!("{place}: {}", error(letter.error_text.as_deref()));
             steps.push(step(Stage::Died, letter.dead_lettered_at).saying(detail));
-            // The service also marks a discarded dead letter as recovered. Only the note tells them apart.
+            // The service also marks a discarded dead letter as recovered. Only the note tells them
+            // apart.
             let note = row
                 .operator_notes
                 .as_deref()

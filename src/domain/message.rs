@@ -2,10 +2,12 @@
 
 use serde_json::Value;
 
-/// Returns the schedule of an at-most-once occurrence (facts §1.13), or `None` if the message may run again. `metadata`
-/// is a work row's metadata, or an array of a dead letter's two metadata objects.
+/// Returns the schedule of an at-most-once occurrence (facts §1.13), or `None` if the message may
+/// run again. `metadata` is a work row's metadata, or an array of a dead letter's two metadata
+/// objects.
 ///
-/// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss breaks the guarantee.
+/// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss
+/// breaks the guarantee.
 pub fn at_most_once(metadata: &Value) -> Option<String> {
     let places = metadata
         .as_array()

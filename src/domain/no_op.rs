@@ -1,7 +1,8 @@
-//! The states in which a change has nothing to do for a row, because the row is closed or already as requested.
+//! The states in which a change has nothing to do for a row, because the row is closed or already
+//! as requested.
 //!
-//! A filter leaves such rows out. They accumulate over time, so a recurring job would otherwise reach its limits, or
-//! fail because it changed nothing.
+//! A filter leaves such rows out. They accumulate over time, so a recurring job would otherwise
+//! reach its limits, or fail because it changed nothing.
 
 use super::status::RecoveryStatus;
 
@@ -25,7 +26,8 @@ pub enum NoOp {
 }
 
 impl NoOp {
-    /// The closed states of a dead letter. `--override-disposition` reopens those that were given up.
+    /// The closed states of a dead letter. `--override-disposition` reopens those that were given
+    /// up.
     pub fn closed(override_disposition: bool) -> Vec<Self> {
         if override_disposition {
             vec![Self::Recovered]
@@ -39,7 +41,8 @@ impl NoOp {
         self.into()
     }
 
-    /// Whether `--status` asks for exactly these dead letters. The operator is then told why each one is refused.
+    /// Whether `--status` asks for exactly these dead letters. The operator is then told why each
+    /// one is refused.
     pub fn is_asked_for(self, statuses: &[RecoveryStatus]) -> bool {
         match self {
             Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),

@@ -91,8 +91,8 @@ impl Position for Uuid {
 /// The position of a dead letter in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DeadLetterPosition {
-    /// `None` if the list is sorted by id alone. Versions up to 0.2.0 did that, and a list that one of them began
-    /// continues that way, so that it neither skips nor repeats a row.
+    /// `None` if the list is sorted by id alone. Versions up to 0.2.0 did that, and a list that one
+    /// of them began continues that way, so that it neither skips nor repeats a row.
     pub dead_lettered_at: Option<Instant>,
     pub id: Uuid,
 }

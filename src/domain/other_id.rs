@@ -31,7 +31,8 @@ pub enum OtherId {
         /// The perspective and `event_work_id` of each projection row.
         items: Vec<(String, Uuid)>,
     },
-    /// A dead letter or message known from our operations. The service's rows are deleted once they are finished.
+    /// A dead letter or message known from our operations. The service's rows are deleted once they
+    /// are finished.
     Recorded {
         message: Uuid,
     },
@@ -40,7 +41,8 @@ pub enum OtherId {
 /// The message for an id that is found nowhere. Only columns with an index are searched.
 pub fn nowhere(id: Uuid) -> String {
     format!(
-        "no message or dead letter has this id (searched dead letters, outbox, inbox, projections, events, streams and the audit log); run {} to search message contents too",
+        "no message or dead letter has this id (searched dead letters, outbox, inbox, projections, \
+         events, streams and the audit log); run {} to search message contents too",
         command!("find {id}")
     )
 }
@@ -116,7 +118,9 @@ impl OtherId {
             } => {
                 let live = if *live { "alive" } else { "presumed gone" };
                 format!(
-                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}. Commands don't accept instance ids, but {} shows how many instances are running",
+                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}. \
+                     Commands don't accept instance ids, but {} shows how many instances are \
+                     running",
                     last_heartbeat_at.rfc3339(),
                     of(command!("overview"))
                 )

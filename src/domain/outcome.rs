@@ -7,7 +7,8 @@ use std::fmt;
 pub enum Fate {
     /// It was dead-lettered again, and nobody has replayed the new dead letter.
     DeadAgain,
-    /// The service declined to recover it: its dead letter is held, given up, or was closed by maintenance.
+    /// The service declined to recover it: its dead letter is held, given up, or was closed by
+    /// maintenance.
     Refused,
     /// It is in its work table, and failed since.
     Failing,
@@ -17,8 +18,8 @@ pub enum Fate {
     Processed,
     /// Its row is gone and it has no new dead letter, as after a success.
     Settled,
-    /// It is gone and may have been deleted unhandled: its type has no handler, it outlived the inbox's retention, or
-    /// the service never closed the dead letter that it was recovered from.
+    /// It is gone and may have been deleted unhandled: its type has no handler, it outlived the
+    /// inbox's retention, or the service never closed the dead letter that it was recovered from.
     MaybeDeleted,
 }
 
@@ -73,7 +74,8 @@ impl fmt::Display for Fate {
 pub struct OutcomeEvidence {
     /// It has a new dead letter that nobody has replayed.
     pub dead: bool,
-    /// Set if a recovery was requested and has not happened yet. The value says whether it still can.
+    /// Set if a recovery was requested and has not happened yet. The value says whether it still
+    /// can.
     pub asked: Option<bool>,
     /// Its row is in the work table.
     pub is_there: bool,
@@ -92,7 +94,8 @@ pub struct OutcomeEvidence {
 impl OutcomeEvidence {
     /// Decides the message's fate and names the evidence.
     ///
-    /// A new dead letter outranks everything. A work row outranks other traces, which may be from an earlier run.
+    /// A new dead letter outranks everything. A work row outranks other traces, which may be from
+    /// an earlier run.
     pub fn fate(self) -> (Fate, Option<Evidence>) {
         match self {
             Self { dead: true, .. } => (Fate::DeadAgain, Some(Evidence::DeadLetter)),

@@ -3,8 +3,8 @@
 /// The service's default.
 const USUAL: i32 = 10_000;
 
-/// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits. Any other count needs
-/// at least five pairs.
+/// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits.
+/// Any other count needs at least five pairs.
 pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
     let fits = |count: i32| {
         streams

@@ -47,13 +47,15 @@ pub fn set_interactive(interactive: bool) {
     PROMPTS_FOR_REASON.store(interactive, Ordering::Relaxed);
 }
 
-/// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else there.
+/// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else
+/// there.
 pub fn named_page(page: &str) -> String {
     page.replace("whizbang ", &format!("{} ", program()))
 }
 
 thread_local! {
-    /// The connection that printed commands use. It is per thread, because each database of a fleet runs in its own.
+    /// The connection that printed commands use. It is per thread, because each database of a fleet
+    /// runs in its own.
     static CONNECTION: RefCell<Connection> = RefCell::default();
 }
 
@@ -66,7 +68,8 @@ pub struct Connection {
     pub fleet: Option<String>,
     /// The value of `--database-url`, unless it contains a secret.
     pub url: Option<String>,
-    /// Whether `--database-url` was given. If `url` is `None` because of a password, a placeholder is printed instead.
+    /// Whether `--database-url` was given. If `url` is `None` because of a password, a placeholder
+    /// is printed instead.
     pub secret_url: bool,
     /// `--schema`.
     pub schemas: Vec<String>,
@@ -80,7 +83,8 @@ impl Connection {
         CONNECTION.set(self);
     }
 
-    /// The connection's flags, each with a leading space. `service` narrows a read of several services to one.
+    /// The connection's flags, each with a leading space. `service` narrows a read of several
+    /// services to one.
     fn flags(&self, service: Option<&str>) -> String {
         let schemas = match service {
             Some(service)
@@ -146,7 +150,8 @@ impl Command {
         }
     }
 
-    /// Makes the command address the whole fleet, if there is one, rather than the database that prints it.
+    /// Makes the command address the whole fleet, if there is one, rather than the database that
+    /// prints it.
     #[must_use]
     pub fn in_whole_fleet(self) -> Self {
         Self {
@@ -176,7 +181,8 @@ impl Command {
         line.text()
     }
 
-    /// The full shell line, with the connection flags and, if required, a placeholder for the reason.
+    /// The full shell line, with the connection flags and, if required, a placeholder for the
+    /// reason.
     pub fn line(&self) -> String {
         let effect = catalog::effect(&self.words);
         let mut connection = if effect == Effect::Local {

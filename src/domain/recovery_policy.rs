@@ -1,6 +1,7 @@
 //! The service's automatic recovery of due dead letters, per failure reason (facts §2).
 //!
-//! These are the defaults. A service may be configured differently, and a dead letter's row has its actual delay.
+//! These are the defaults. A service may be configured differently, and a dead letter's row has its
+//! actual delay.
 
 use std::time::Duration;
 
@@ -45,7 +46,8 @@ pub enum EndState {
 /// The service's default policy for one failure reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecoveryPolicy {
-    /// How many recoveries the service tries, counted over all dead letters of a message in one generation.
+    /// How many recoveries the service tries, counted over all dead letters of a message in one
+    /// generation.
     pub max_attempts: i32,
     /// The pause between recoveries.
     pub cooldown: Duration,
@@ -158,7 +160,8 @@ impl PolicyStep {
                     EndState::GivenUp => "gives it up permanently",
                 };
                 format!(
-                    "the service will requeue it automatically{restored} (attempt {attempt} of {} for {reason}{pause}); if the last attempt fails, the service {end}",
+                    "the service will requeue it automatically{restored} (attempt {attempt} of {} \
+                     for {reason}{pause}); if the last attempt fails, the service {end}",
                     policy.max_attempts
                 )
             }
@@ -264,19 +267,24 @@ mod tests {
         let say = |reason, attempts| next_step(reason, attempts).sentence(reason);
         assert_eq!(
             say(FailureReason::TRANSPORT_EXCEPTION, 1),
-            "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at least 1h after the previous one); if the last attempt fails, the service gives it up permanently"
+            "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at \
+             least 1h after the previous one); if the last attempt fails, the service gives it up \
+             permanently"
         );
         assert_eq!(
             say(FailureReason::LEASE_EXPIRED, 0),
-            "the service will requeue it automatically (attempt 1 of 5 for lease-expired); if the last attempt fails, the service gives it up permanently"
+            "the service will requeue it automatically (attempt 1 of 5 for lease-expired); if the \
+             last attempt fails, the service gives it up permanently"
         );
         assert_eq!(
             say(FailureReason::MAX_ATTEMPTS_EXCEEDED, 1),
-            "the service holds it for review: its only retry for max-attempts-exceeded has been used"
+            "the service holds it for review: its only retry for max-attempts-exceeded has been \
+             used"
         );
         assert_eq!(
             say(FailureReason::VALIDATION_ERROR, 0),
-            "the service holds it for review: it never retries messages that failed with validation-error"
+            "the service holds it for review: it never retries messages that failed with \
+             validation-error"
         );
     }
 }

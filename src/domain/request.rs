@@ -1,4 +1,5 @@
-//! What a requester sends to a runner, and what comes back. The runner trusts none of what it receives.
+//! What a requester sends to a runner, and what comes back. The runner trusts none of what it
+//! receives.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;

@@ -24,7 +24,8 @@ pub enum Route {
     InPlace,
 }
 
-/// What the service's tables say about a message and its stream. The default is that they say nothing.
+/// What the service's tables say about a message and its stream. The default is that they say
+/// nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Evidence {
     /// `None` if the dead letter's source table is unknown.
@@ -33,7 +34,8 @@ pub struct Evidence {
     /// Its event is in the event store.
     pub is_stored: bool,
     pub stream: Stream,
-    /// Whether the service has completed the message. `None` if it keeps no record that would tell (facts §1.18).
+    /// Whether the service has completed the message. `None` if it keeps no record that would tell
+    /// (facts §1.18).
     pub completed: Option<bool>,
     pub successor: Option<Successor>,
     /// It is a projection item whose event has lost its body (facts §6.37).
@@ -79,7 +81,8 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
     if let Some(purge) = evidence.stream.purge {
         return vec![purged(purge)];
     }
-    // A row that is restored in place doesn't pass through the service's store, and fails no worse than it did before.
+    // A row that is restored in place doesn't pass through the service's store, and fails no worse
+    // than it did before.
     let futile = if route == Route::InPlace {
         None
     } else {
@@ -103,8 +106,8 @@ pub fn purged(Purge { stream_id, at }: Purge) -> Objection {
 
 /// Objects to running a message after newer ones of its stream. `evidence` says how we know.
 ///
-/// Only a replay is refused when we can't tell. The other routes would then refuse nearly every command, because
-/// commands leave no trace after they run.
+/// Only a replay is refused when we can't tell. The other routes would then refuse nearly every
+/// command, because commands leave no trace after they run.
 pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
@@ -123,14 +126,16 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
     }
 }
 
-/// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox row (facts §4).
+/// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox
+/// row (facts §4).
 pub fn refused_row_remains() -> Objection {
-    let message = "the event never ran, and it can't be requeued until maintenance deletes its inbox row, which usually \
-                   takes 10 minutes but never happens in debug mode";
+    let message = "the event never ran, and it can't be requeued until maintenance deletes its \
+                   inbox row, which usually takes 10 minutes but never happens in debug mode";
     Objection::new("refused-row-remains", message)
 }
 
-/// Objects if the service would dead-letter the message again, because its stream is sealed or archived.
+/// Objects if the service would dead-letter the message again, because its stream is sealed or
+/// archived.
 fn closed_stream(evidence: &Evidence) -> Option<Objection> {
     let stream = &evidence.stream;
     let is_appended = match evidence.table? {
@@ -154,7 +159,8 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
     Some(match &stream.restore {
         Some(Restore::Running) => Objection::new(
             "awaits-restore",
-            "its stream is being restored from the archive; the service will recover the message afterwards",
+            "its stream is being restored from the archive; the service will recover the message \
+             afterwards",
         ),
         Some(Restore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");
@@ -175,8 +181,8 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
 
 fn body_gone(evidence: &Evidence) -> Option<Objection> {
     evidence.body_gone.then(|| {
-        let message =
-            "its event no longer has a body, so the projection can never apply it; give it up instead";
+        let message = "its event no longer has a body, so the projection can never apply it; give \
+                       it up instead";
         Objection::new("event-body-missing", message)
     })
 }

@@ -109,9 +109,11 @@ impl Condition {
         }
     }
 
-    /// Evaluates the condition on the named step's output. It is false if that step did not run (`None`).
+    /// Evaluates the condition on the named step's output. It is false if that step did not run
+    /// (`None`).
     ///
-    /// Fails if the step did not report a required value, because a missing answer is neither yes nor no.
+    /// Fails if the step did not report a required value, because a missing answer is neither yes
+    /// nor no.
     pub fn holds(&self, ran: Option<&StepOutput>) -> Result<bool, String> {
         let Some(ran) = ran else { return Ok(false) };
         if !self.exit.is_empty() && !self.exit.contains(&ran.exit) {
@@ -238,7 +240,8 @@ impl fmt::Display for StepResult {
 
 /// Maps a step's exit code to the runbook's. An allowed code becomes 0.
 ///
-/// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become a general failure.
+/// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become
+/// a general failure.
 pub fn exit_of(step: &Step, ran: &StepOutput) -> ExitStatus {
     if step.allows(ran) {
         return ExitStatus::Ok;

@@ -34,7 +34,8 @@ impl Scope {
         }
     }
 
-    /// The one schema that a change is about, or `None` for the only one there is. Naming several is a usage error.
+    /// The one schema that a change is about, or `None` for the only one there is. Naming several
+    /// is a usage error.
     pub fn single(&self) -> Result<Option<&str>> {
         match self {
             Self::Only => Ok(None),

@@ -8,7 +8,8 @@ fn is_plain(c: char) -> bool {
 
 /// Quotes a value for the shell, if necessary.
 ///
-/// A value that begins with `-` is always quoted, which is how [`CommandLine`] tells it from a flag.
+/// A value that begins with `-` is always quoted, which is how [`CommandLine`] tells it from a
+/// flag.
 pub fn quote(value: &str) -> String {
     let looks_like_flag = value.starts_with('-') && value != "-";
     if !value.is_empty() && !looks_like_flag && value.chars().all(is_plain) {
@@ -16,7 +17,8 @@ pub fn quote(value: &str) -> String {
     } else if escape_terminal(value) == value {
         format!("'{}'", value.replace('\'', r"'\''"))
     } else {
-        // These characters are never printed as they are, and only `$'..'` turns escapes back into them.
+        // These characters are never printed as they are, and only `$'..'` turns escapes back into
+        // them.
         format!("$'{}'", value.bytes().map(escape_byte).collect::<String>())
     }
 }
@@ -54,7 +56,8 @@ pub struct CommandLine {
 }
 
 impl CommandLine {
-    /// Adds the words of `text`, whose values come from [`quote`]. An operand must not directly follow a switch.
+    /// Adds the words of `text`, whose values come from [`quote`]. An operand must not directly
+    /// follow a switch.
     pub fn push(&mut self, text: &str) {
         let mut words = split(text).into_iter();
         while let Some(word) = words.next() {
@@ -99,7 +102,8 @@ impl CommandLine {
     }
 }
 
-/// Splits at spaces outside quotes, and keeps the quotes. [`quote`] never puts a `'` between two others.
+/// Splits at spaces outside quotes, and keeps the quotes. [`quote`] never puts a `'` between two
+/// others.
 fn split(text: &str) -> Vec<&str> {
     let mut quoted = false;
     let mut escaped = false;

@@ -48,7 +48,8 @@ impl Search {
     }
 }
 
-/// The tenant in a message's saved scope, or else in the last current hop of its envelope (facts §3.6).
+/// The tenant in a message's saved scope, or else in the last current hop of its envelope
+/// (facts §3.6).
 pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
     let hops = envelope
         .and_then(|envelope| envelope["h"].as_array())
@@ -119,8 +120,8 @@ impl SearchText {
         self.whole(&written[1..written.len() - 1])
     }
 
-    /// The longest part that every match contains, in JSON or not, once its ASCII letters are in lower case. It may be
-    /// empty.
+    /// The longest part that every match contains, in JSON or not, once its ASCII letters are in
+    /// lower case. It may be empty.
     pub fn plain_part(&self) -> String {
         let parts = self
             .text

@@ -1,5 +1,5 @@
-//! The service's state columns: a work row's status bits, and a dead letter's recovery status and disposition (facts
-//! §2).
+//! The service's state columns: a work row's status bits, and a dead letter's recovery status and
+//! disposition (facts §2).
 
 use std::fmt;
 
@@ -99,8 +99,8 @@ numbered!(RecoveryStatus, RECOVERY_NAMES);
 impl RecoveryStatus {
     /// 0: waits for the service's recovery.
     pub const PENDING: Self = Self(0);
-    /// 1: before era E, a recovery began and did not end. From era E on, this is also the normal state while the
-    /// message waits in its queue (facts §6.31).
+    /// 1: before era E, a recovery began and did not end. From era E on, this is also the normal
+    /// state while the message waits in its queue (facts §6.31).
     pub const RECOVERING: Self = Self(1);
     /// 2: held for review.
     pub const HELD: Self = Self(2);

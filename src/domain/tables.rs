@@ -35,7 +35,8 @@ impl WorkTable {
         }
     }
 
-    /// The table's name with the default prefix, which is also what `source_table` holds: `wh_outbox`.
+    /// The table's name with the default prefix, which is also what `source_table` holds:
+    /// `wh_outbox`.
     pub const fn wh_name(self) -> &'static str {
         match self {
             Self::Outbox => "wh_outbox",
@@ -50,8 +51,8 @@ impl WorkTable {
     }
 }
 
-/// Where a dead letter came from: the text of `source_table` (facts §1.9). A newer service may store a text
-/// that is not among these; keep such a text beside this type.
+/// Where a dead letter came from: the text of `source_table` (facts §1.9). A newer service may
+/// store a text that is not among these; keep such a text beside this type.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize,
 )]
@@ -104,7 +105,8 @@ impl SourceTable {
         }
     }
 
-    /// The work table that a replay puts the message into: for the broker it is the inbox (facts §3.1).
+    /// The work table that a replay puts the message into: for the broker it is the inbox
+    /// (facts §3.1).
     pub const fn replay_table(self) -> WorkTable {
         match self.work_table() {
             Some(table) => table,

@@ -1,10 +1,12 @@
-//! Detects an unquoted reason. The shell passes only its first word to `--reason`, and the rest look like ids.
+//! Detects an unquoted reason. The shell passes only its first word to `--reason`, and the rest
+//! look like ids.
 
 use super::printed::quote;
 use super::tools::ids::parse_uuid;
 use crate::error::Error;
 
-/// Builds the error for `--reason customer called`, where `called` was taken for an id or a command.
+/// Builds the error for `--reason customer called`, where `called` was taken for an id or a
+/// command.
 ///
 /// `is_wrong` says whether a word is invalid in its position.
 pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error> {

@@ -49,8 +49,8 @@ pub struct WorkRow {
     pub at_most_once: Option<String>,
     /// Era D: an inbox row whose wh_inbox_state row is missing (facts §1.3).
     pub state_missing: bool,
-    /// A received event that is not in the event store, so that the later events of its stream wait for it (facts §4).
-    /// This is looked up only for rows that are read by id.
+    /// A received event that is not in the event store, so that the later events of its stream wait
+    /// for it (facts §4). This is looked up only for rows that are read by id.
     pub is_unstored: bool,
 }
 
@@ -60,12 +60,14 @@ impl WorkRow {
         self.stream_id.is_some() && (self.table != WorkTable::Inbox || self.is_unstored)
     }
 
-    /// Whether this is a received event that its stream refused. The row looks processed, but the message never ran.
+    /// Whether this is a received event that its stream refused. The row looks processed, but the
+    /// message never ran.
     pub fn was_refused(&self) -> bool {
         self.is_unstored && self.processed_at.is_some()
     }
 
-    /// Whether this is a received event that an instance holds but can't run until an earlier event is stored.
+    /// Whether this is a received event that an instance holds but can't run until an earlier event
+    /// is stored.
     pub fn awaits_stream_head(&self) -> bool {
         self.is_unstored
             && self.failure_reason == Some(FailureReason::AWAITING_STREAM_HEAD)
@@ -81,7 +83,8 @@ impl WorkRow {
                 .is_some_and(|name| name.contains(super::saga::library::TICK))
     }
 
-    /// The count that decides dead-lettering: failures if the schema has them, else attempts (facts §1.4).
+    /// The count that decides dead-lettering: failures if the schema has them, else attempts
+    /// (facts §1.4).
     pub fn tries(&self) -> i32 {
         self.failures.unwrap_or(self.attempts)
     }
@@ -95,7 +98,8 @@ impl WorkRow {
         }
     }
 
-    /// Whether the next claim moves the row to the dead letters without running it, if the service allows `cap` tries.
+    /// Whether the next claim moves the row to the dead letters without running it, if the service
+    /// allows `cap` tries.
     pub fn is_at_cap(&self, cap: i32) -> bool {
         tries_left(self.table, self.counter(), self.tries(), cap) == 0
     }
@@ -117,7 +121,8 @@ impl WorkRow {
         }
     }
 
-    /// Whether the row has an unexpired lease. A lease without an expiry lasts indefinitely (facts §4).
+    /// Whether the row has an unexpired lease. A lease without an expiry lasts indefinitely
+    /// (facts §4).
     pub fn leased(&self, now: Instant) -> bool {
         self.instance_id.is_some() && self.lease_expiry.is_none_or(|expiry| expiry >= now)
     }
@@ -131,7 +136,8 @@ pub enum WorkState {
     Done,
     /// Waits for the coalesce worker; nothing claims it (facts §1.1).
     Coalescing,
-    /// Held by an instance whose lease has not run out. A holder without an expiry holds indefinitely (facts §4).
+    /// Held by an instance whose lease has not run out. A holder without an expiry holds
+    /// indefinitely (facts §4).
     Leased,
     /// Waits indefinitely.
     Parked,

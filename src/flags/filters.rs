@@ -23,15 +23,16 @@ use crate::error::{Error, Result};
 use crate::settings::Settings;
 use crate::ui::Console;
 
-// Filters shared by dead letters and work rows. Different flags combine with AND, repeated values with OR.
+// Filters shared by dead letters and work rows. Different flags combine with AND, repeated values
+// with OR.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct MessageFlags {
     /// Last failure reason, by name or number; separate several with commas
     #[arg(long = "failure-reason", value_name = "REASON", value_delimiter = ',', value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
     failure_reasons: Vec<FailureReason>,
-    /// Message type or projection name, in full or just the last part (`OrderPlaced`); supports * and ?
-    /// wildcards
+    /// Message type or projection name, in full or just the last part (`OrderPlaced`); supports *
+    /// and ? wildcards
     #[arg(long = "type", value_name = "GLOB")]
     message_types: Vec<Glob>,
     /// Message destination; supports * and ? wildcards
@@ -64,12 +65,12 @@ pub struct MessageFlags {
     /// Only messages that no instance has attempted yet
     #[arg(long)]
     never_attempted: bool,
-    /// Only messages dead-lettered or stored before this time: `2h`, `22:00`, `yesterday`, `2026-12-22
-    /// 22:00`
+    /// Only messages dead-lettered or stored before this time: `2h`, `22:00`, `yesterday`,
+    /// `2026-12-22 22:00`
     #[arg(long, value_name = "TIME|DURATION")]
     older_than: Option<String>,
-    /// Only messages dead-lettered or stored after this time, in the same format as --older-than (alias:
-    /// --since)
+    /// Only messages dead-lettered or stored after this time, in the same format as --older-than
+    /// (alias: --since)
     #[arg(long, alias = "since", value_name = "TIME|DURATION")]
     newer_than: Option<String>,
     /// Match a value in the message, such as `payload.orderNumber=4711`
@@ -134,7 +135,8 @@ impl MessageFlags {
         given
     }
 
-    /// The flags that match everything. One catch-all value is enough, because values combine with OR.
+    /// The flags that match everything. One catch-all value is enough, because values combine with
+    /// OR.
     fn catch_alls(&self) -> Vec<&'static str> {
         let all = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
         let any_error = |text: &String| text.trim_matches(['^', '$', '.', '*']).is_empty();
@@ -171,7 +173,8 @@ impl MessageFlags {
         Some(flag)
     }
 
-    /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in a script.
+    /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in
+    /// a script.
     pub fn refuse_empty_text(&self) -> Result<()> {
         let Some(flag) = self.empty_flag() else {
             return Ok(());
@@ -239,8 +242,8 @@ pub struct DeadLetterFlags {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     pub messages: MessageFlags,
-    /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open and not held
-    /// by an operator) or needs-decision (undecided, and the service won't retry it)
+    /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open
+    /// and not held by an operator) or needs-decision (undecided, and the service won't retry it)
     #[arg(long = "status", value_name = "STATUS", value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()), hide_possible_values = true)]
     statuses: Vec<RecoveryStatus>,
     /// Service version that was running when the message was dead-lettered
@@ -248,8 +251,8 @@ pub struct DeadLetterFlags {
     generations: Vec<String>,
 }
 
-/// Formats the conditions as flags, each with a leading space. Those in `but` are omitted, because repeating a flag would widen
-/// it.
+/// Formats the conditions as flags, each with a leading space. Those in `but` are omitted, because
+/// repeating a flag would widen it.
 fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
     let other = |flag: &str| !but.iter().any(|but| but.strip_prefix("--") == Some(flag));
     let tables = tables
@@ -381,8 +384,8 @@ impl WorkFlags {
     }
 }
 
-/// Returns the judge for a filter. Filtering by verdict fails if the configuration file is unreadable, because it may
-/// contain rules.
+/// Returns the judge for a filter. Filtering by verdict fails if the configuration file is
+/// unreadable, because it may contain rules.
 pub fn judge_for(verdicts: &[Verdict], settings: &Settings) -> Result<Arc<Judge>> {
     let judge = match verdicts {
         [] => settings.judge.shown(),

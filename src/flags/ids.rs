@@ -28,7 +28,8 @@ pub struct IdArgs {
     pub ids: Vec<String>,
 }
 
-/// The exit code of a command that looks up ids. As for changes, it is 3 if only some ids are known and 6 if none are.
+/// The exit code of a command that looks up ids. As for changes, it is 3 if only some ids are known
+/// and 6 if none are.
 ///
 /// The report's own `status` is kept if all ids are known, or if `--fail-if-empty` made it 4.
 pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -> ExitStatus {
@@ -48,8 +49,8 @@ pub struct NamedIds {
 }
 
 impl IdArgs {
-    /// Reads the ids, and reports duplicates and malformed lines. Fails if no valid id was given, except that an empty
-    /// file or pipe is fine.
+    /// Reads the ids, and reports duplicates and malformed lines. Fails if no valid id was given,
+    /// except that an empty file or pipe is fine.
     pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
         let mut list = IdList::default();
         let mut has_text = false;

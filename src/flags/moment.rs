@@ -43,7 +43,8 @@ impl Moment {
         Ok(moment)
     }
 
-    /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the future.
+    /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the
+    /// future.
     pub fn fix(&self, now: Instant) -> Result<Option<Instant>> {
         if let Some(at) = self.at.get() {
             return Ok(Some(*at));

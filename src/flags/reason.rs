@@ -8,7 +8,8 @@ use crate::error::{Error, Result};
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
 pub struct ChangeFlags {
-    /// Reason for the change, saved in the audit log; prompted for on a terminal [env: WHIZBANG_REASON]
+    /// Reason for the change, saved in the audit log; prompted for on a terminal [env:
+    /// WHIZBANG_REASON]
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     /// Incident ticket, saved in the audit log [env: WHIZBANG_TICKET]
@@ -40,7 +41,8 @@ pub struct ActionReason {
 }
 
 impl ChangeFlags {
-    /// Takes the reason from the flag or the environment. Fails if it is missing or contains control characters.
+    /// Takes the reason from the flag or the environment. Fails if it is missing or contains
+    /// control characters.
     pub fn action_reason(
         &self,
         fallback_reason: Option<String>,
@@ -54,8 +56,12 @@ impl ChangeFlags {
         // A dry run needs no reason.
         let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
         if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
-            return Err(Error::usage(format!("'{reason}' is a placeholder, not a reason"))
-                .hint("explain why you are making the change, such as `--reason 'the broker is back'`"));
+            return Err(
+                Error::usage(format!("'{reason}' is a placeholder, not a reason")).hint(
+                    "explain why you are making the change, such as `--reason 'the broker is \
+                     back'`",
+                ),
+            );
         }
         if reason.is_empty() {
             return Err(Error::usage("a change needs a reason")

@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use crate::error::{Error, Result};
 
-/// Declares flags that each override an objection, with methods to list them and to restore them from the audit log.
+/// Declares flags that each override an objection, with methods to list them and to restore them
+/// from the audit log.
 macro_rules! overrides {
     (
         $(#[$about:meta])*
@@ -18,7 +19,8 @@ macro_rules! overrides {
         }
 
         impl $group {
-            /// Restores the flags of a planned operation. Flags missing from an older record are off.
+            /// Restores the flags of a planned operation. Flags missing from an older record are
+            /// off.
             pub fn recorded(parameters: &serde_json::Value) -> Self {
                 let given = |flag| $crate::flags::recorded::was_given(parameters, flag);
                 Self { $($field: given(concat!("--", $flag)),)+ }

@@ -1,5 +1,5 @@
-//! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one command for each
-//! service.
+//! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one
+//! command for each service.
 
 use super::{Fleet, heading};
 use crate::context::Context;
@@ -32,9 +32,11 @@ impl Fleet<'_> {
         })
     }
 
-    /// Runs `dry_run` everywhere, and prints `command` for each service that has something to change.
+    /// Runs `dry_run` everywhere, and prints `command` for each service that has something to
+    /// change.
     ///
-    /// If a command is printed, the exit code is 5, so that a script does not think that the change was made.
+    /// If a command is printed, the exit code is 5, so that a script does not think that the change
+    /// was made.
     pub fn propose(
         &mut self,
         command: impl Fn(Previewed) -> Command + Sync,
@@ -70,8 +72,8 @@ impl Fleet<'_> {
             let previewed = match dry_run(context).await {
                 Ok(conclusion) => conclusion.previewed,
                 Err(error) if error.is_not_found() => Some(Previewed::NOT_HERE),
-                // A refusal is an answer, not a failure of the database. For example, the operation has ended, or the
-                // count differs from `--expect`.
+                // A refusal is an answer, not a failure of the database. For example, the operation
+                // has ended, or the count differs from `--expect`.
                 Err(refusal)
                     if matches!(
                         refusal.status(),
@@ -210,12 +212,16 @@ pub static KIND: Kind<Proposal> = Kind {
     doc: "What a change would do in one service of a fleet",
     columns: &[
         Column::new("profile", "the service's profile").shows(|row| row.profile.as_str().into()),
-        Column::new("items", "maximum number of items that would be changed; null if unknown")
-            .right()
-            .shows(|row| row.items.map(u64::cast_signed).into()),
+        Column::new(
+            "items",
+            "maximum number of items that would be changed; null if unknown",
+        )
+        .right()
+        .shows(|row| row.items.map(u64::cast_signed).into()),
         Column::new(
             "command",
-            "the command that makes the change in this service; null if every item would be skipped",
+            "the command that makes the change in this service; null if every item would be \
+             skipped",
         )
         .whole()
         .shows(|row| row.command.clone().into()),

@@ -69,7 +69,8 @@ impl Fleet<'_> {
     }
 }
 
-/// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it is true of all.
+/// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it
+/// is true of all.
 fn combined(statuses: &[ExitStatus]) -> ExitStatus {
     let rank = |status: &ExitStatus| match status {
         ExitStatus::Conflict => 4,

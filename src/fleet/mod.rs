@@ -1,7 +1,8 @@
 //! Asks the databases of several profiles at the same time.
 //!
-//! Each database gets its own thread and [`Context`], so a command runs as usual, except that its console only keeps a
-//! transcript. A database that fails is named at the end, and does not affect the answers of the others.
+//! Each database gets its own thread and [`Context`], so a command runs as usual, except that its
+//! console only keeps a transcript. A database that fails is named at the end, and does not affect
+//! the answers of the others.
 
 mod change;
 mod look;
@@ -89,7 +90,8 @@ impl<'a> Fleet<'a> {
         })
     }
 
-    /// Asks every database that has not failed yet, and returns the answers in the order of the configuration.
+    /// Asks every database that has not failed yet, and returns the answers in the order of the
+    /// configuration.
     pub fn ask<T: Send>(
         &mut self,
         question: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
@@ -229,7 +231,8 @@ impl<'a> Fleet<'a> {
         self.console.emit_recorded(report)
     }
 
-    /// Prints the notes and warnings of the databases. A text that several of them have is printed once.
+    /// Prints the notes and warnings of the databases. A text that several of them have is printed
+    /// once.
     pub fn pass_on_remarks(&mut self) {
         let remarks = self.members.iter_mut().flat_map(
             |Member {
@@ -252,8 +255,8 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Names the databases that did not answer, at the very end so that the user sees it. Returns the exit code of the
-    /// run.
+    /// Names the databases that did not answer, at the very end so that the user sees it. Returns
+    /// the exit code of the run.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
         self.pass_on_remarks();
         let failures = self.failures().map(|(profile, error)| {

@@ -24,8 +24,8 @@ pub(super) fn is_of_clap(arg: &Arg) -> bool {
     matches!(arg.get_id().as_str(), "help" | "version")
 }
 
-/// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in examples, and the
-/// basic change flags.
+/// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in
+/// examples, and the basic change flags.
 pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
     let lines: Vec<&str> = examples()
         .filter(|example| example.command == path)
@@ -60,7 +60,8 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
     format!("\n{}\n{}", heading(title), table(&lines))
 }
 
-/// Lays out names and descriptions in two columns. A long name pushes its description to the next line.
+/// Lays out names and descriptions in two columns. A long name pushes its description to the next
+/// line.
 pub(super) fn table(lines: &[(String, String)]) -> String {
     let widest = lines
         .iter()

@@ -147,8 +147,8 @@ fn name(argument: &str) -> String {
     name.trim_matches(['<', '>', '[', ']', '.']).to_owned()
 }
 
-/// Finds subcommands of `above` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses this typo in short
-/// words.
+/// Finds subcommands of `above` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses
+/// this typo in short words.
 fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>) {
     let letters = |word: &str| {
         let mut letters: Vec<char> = word.chars().collect();

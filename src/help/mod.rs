@@ -1,7 +1,8 @@
-//! The help pages: a first page with the commands for an incident, and for each command a short page (`-h`) and a long
-//! one (`--help`).
+//! The help pages: a first page with the commands for an incident, and for each command a short
+//! page (`-h`) and a long one (`--help`).
 //!
-//! They are built from the clap definitions and `examples.txt`. This module uses neither the commands nor the database.
+//! They are built from the clap definitions and `examples.txt`. This module uses neither the
+//! commands nor the database.
 
 mod examples;
 mod first;

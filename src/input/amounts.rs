@@ -53,7 +53,8 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
     format!("{sign}{whole}.{part}").parse()
 }
 
-/// Removes group separators. Groups have three digits; in Indian notation, all but the last have two.
+/// Removes group separators. Groups have three digits; in Indian notation, all but the last have
+/// two.
 fn without_groups(whole: &str, mark: char) -> Option<String> {
     let between = |c: &char| {
         *c == mark
@@ -118,7 +119,8 @@ impl Column {
         Ok(())
     }
 
-    /// Decides the column's decimal mark. `given` is the user's choice. An error names the offending line.
+    /// Decides the column's decimal mark. `given` is the user's choice. An error names the
+    /// offending line.
     pub fn mark(&self, given: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
         let lines = [
             (DecimalMark::Point, self.only[0]),

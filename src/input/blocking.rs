@@ -1,6 +1,8 @@
-//! Changes what a signal does while the process waits for input, or for a child that has the terminal.
+//! Changes what a signal does while the process waits for input, or for a child that has the
+//! terminal.
 //!
-//! Once a command is running, the runtime handles signals. It can't do that while a read blocks its only thread.
+//! Once a command is running, the runtime handles signals. It can't do that while a read blocks its
+//! only thread.
 
 use std::ffi::c_int;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,13 +10,15 @@ use std::sync::{Arc, LazyLock};
 
 static READING: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-/// Gives `signal` its default action during [`interruptible`]. Call this after installing a handler for it.
+/// Gives `signal` its default action during [`interruptible`]. Call this after installing a handler
+/// for it.
 pub fn stop_reading_on(signal: c_int) {
     // If this fails, the handler still sees the signal after the read.
     let _ = signal_hook::flag::register_conditional_default(signal, Arc::clone(&READING));
 }
 
-/// Runs a read that may block. A signal ends the process without cleanup, so no change may be in progress.
+/// Runs a read that may block. A signal ends the process without cleanup, so no change may be in
+/// progress.
 pub fn interruptible<T>(read: impl FnOnce() -> T) -> T {
     let nested = READING.swap(true, Ordering::SeqCst);
     let result = read();

@@ -333,7 +333,8 @@ impl IdList {
                 .collect::<Result<Vec<Uuid>, _>>()
             {
                 Ok(ids) => self.ids.extend(ids),
-                // This may be a table row without its heading, so we cannot tell which of its ids are meant.
+                // This may be a table row without its heading, so we cannot tell which of its ids
+                // are meant.
                 Err(error) => self.malformed.push(Malformed {
                     line,
                     word: error.word().to_owned(),
@@ -424,10 +425,12 @@ mod tests {
                 "{{\"stream_id\":\"{B}\",\"message_id\":\"{B}\",\"dead_letter_id\":\"{A}\"}}\n{{\"MessageId\":\"{B}\"}}\n"
             ),
             format!(
-                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n{{\n  \"message_id\": \"{B}\"\n}}\n"
+                "{{\n  \"message_id\": \"{A}\",\n  \"n\": 1.5\n}}\n{{\n  \"message_id\": \"{B}\"\n\
+                 }}\n"
             ),
             format!(
-                "{{\"kind\": \"x\", \"data\": [{{\"id\": \"{A}\"}}, {{\"id\": \"{B}\"}}], \"page\": null}}"
+                "{{\"kind\": \"x\", \"data\": [{{\"id\": \"{A}\"}}, {{\"id\": \"{B}\"}}], \
+                 \"page\": null}}"
             ),
             format!("table,dead_letter_id,note\noutbox,{A},a\ninbox,{B},\n"),
             format!("Message ID\n{A}\n{B}\n"),

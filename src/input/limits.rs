@@ -1,4 +1,5 @@
-//! Size limits of input. They are far above real use, so a wrong file is refused before it fills the memory.
+//! Size limits of input. They are far above real use, so a wrong file is refused before it fills
+//! the memory.
 //!
 //! `docs/configuration.md` lists them.
 
@@ -10,7 +11,8 @@ use super::blocking::interruptible;
 
 const MIB: usize = 1024 * 1024;
 
-/// A line that may hold a whole dead letter or list of ids, and a message body. Brokers allow up to 100 MB.
+/// A line that may hold a whole dead letter or list of ids, and a message body. Brokers allow up to
+/// 100 MB.
 pub const MESSAGE_BYTES: usize = 128 * MIB;
 /// All of standard input, where it has to be kept for several databases.
 pub const SHARED_INPUT_BYTES: usize = 1024 * MIB;

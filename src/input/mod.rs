@@ -1,6 +1,7 @@
 //! Parses user input from files and standard input: encodings, tables, id lists, amounts and times.
 //!
-//! Nothing is guessed. Ambiguous input is rejected with its position unless the user says how to read it.
+//! Nothing is guessed. Ambiguous input is rejected with its position unless the user says how to
+//! read it.
 
 pub mod amounts;
 pub mod blocking;

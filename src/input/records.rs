@@ -25,7 +25,8 @@ pub struct Records<R> {
 }
 
 impl<R: BufRead> Records<R> {
-    /// `name` identifies the source in error messages. A record of more than `limit` bytes is an error.
+    /// `name` identifies the source in error messages. A record of more than `limit` bytes is an
+    /// error.
     pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
         let first = head
@@ -93,7 +94,8 @@ impl<R: BufRead> Records<R> {
                 }
                 self.lines += 1;
                 quotes += quotes_in(&self.bytes[from..]);
-                // An odd count means that a quoted field continues on the next line. Escaped quotes come in pairs.
+                // An odd count means that a quoted field continues on the next line. Escaped quotes
+                // come in pairs.
                 if quotes % 2 == 0 {
                     break;
                 }
@@ -167,7 +169,10 @@ impl<R: BufRead> Records<R> {
 pub fn text(bytes: &[u8]) -> Result<&str, String> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let byte = bytes[error.valid_up_to()];
-        format!("the byte 0x{byte:02X} is not UTF-8: the file uses another encoding, such as Windows-1252; {SAVE_AS}")
+        format!(
+            "the byte 0x{byte:02X} is not UTF-8: the file uses another encoding, such as \
+             Windows-1252; {SAVE_AS}"
+        )
     })?;
     if text.contains('\0') {
         return Err("it contains a NUL character".to_owned());

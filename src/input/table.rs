@@ -1,6 +1,7 @@
 //! Parses tables separated by commas, semicolons, tabs or bars. A title may precede the heading.
 //!
-//! We cannot use the `csv` crate, because it does not distinguish an empty field (NULL) from a quoted empty string.
+//! We cannot use the `csv` crate, because it does not distinguish an empty field (NULL) from a
+//! quoted empty string.
 
 use std::io::BufRead;
 
@@ -67,7 +68,8 @@ pub struct Heading {
 }
 
 impl Heading {
-    /// Skips to the line that names all `wanted` columns. If there is none, the error lists the names that were found.
+    /// Skips to the line that names all `wanted` columns. If there is none, the error lists the
+    /// names that were found.
     pub fn find<R: BufRead>(records: &mut Records<R>, wanted: &[&str]) -> Result<Self> {
         let mut likely: Option<(u64, Self)> = None;
         for _ in 0..=MAX_TITLE_LINES {
@@ -188,7 +190,8 @@ impl Heading {
         self.quoted
     }
 
-    /// Splits a record into one field per column, or returns `None` if all are empty. An unquoted empty field is NULL.
+    /// Splits a record into one field per column, or returns `None` if all are empty. An unquoted
+    /// empty field is NULL.
     pub fn fields(&self, record: &str) -> Result<Option<Vec<Option<String>>>, String> {
         let mut fields = split(record, self.separator)?;
         if fields.iter().flatten().all(|field| field.trim().is_empty()) {

@@ -29,8 +29,8 @@ pub enum Encoding {
 }
 
 impl Encoding {
-    /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error says what the file is
-    /// instead.
+    /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error
+    /// says what the file is instead.
     pub fn of(head: &[u8]) -> Result<Self, String> {
         if let Some((_, what)) = NOT_PLAIN_TEXT
             .iter()
@@ -47,8 +47,8 @@ impl Encoding {
     }
 }
 
-/// Converts the source to UTF-8. A UTF-8 byte-order mark and invalid UTF-8 pass through, so that the line reader can
-/// report positions.
+/// Converts the source to UTF-8. A UTF-8 byte-order mark and invalid UTF-8 pass through, so that
+/// the line reader can report positions.
 pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
     let mut source = BufReader::new(source);
     let head = source.fill_buf()?;

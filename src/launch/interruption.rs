@@ -21,8 +21,8 @@ pub(super) struct Interruption {
 
 /// Runs the command until it finishes, is interrupted or times out.
 ///
-/// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown. The remaining chunks
-/// of a bulk operation are not.
+/// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
+/// The remaining chunks of a bulk operation are not.
 pub(super) async fn interruptible<T>(
     command: impl Future<Output = Result<T>>,
     timeout: Option<Duration>,
@@ -36,7 +36,8 @@ pub(super) async fn interruptible<T>(
         }
     };
     let error = tokio::select! {
-        // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed on standard input.
+        // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed
+        // on standard input.
         biased;
         done = &mut command => return Ok(done),
         () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
@@ -85,7 +86,8 @@ pub(super) async fn interruptible<T>(
     })
 }
 
-/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last committed one.
+/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last
+/// committed one.
 fn resumable(error: Error, operation: Uuid) -> Error {
     error
         .hint(format!(

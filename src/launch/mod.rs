@@ -1,4 +1,5 @@
-//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the timeouts and disconnects.
+//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the timeouts and
+//! disconnects.
 
 mod interruption;
 mod signals;
@@ -89,7 +90,8 @@ impl Launch {
                     _ => context.store.close().await,
                 }
             };
-            // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect itself.
+            // The outcome is known, so do not wait long. An unresponsive server will notice the
+            // disconnect itself.
             let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
             result.unwrap_or_else(|stopped| Err(stopped.error))
         });

@@ -1,4 +1,5 @@
-//! Renders an alert for Slack, Teams or a program. Texts go into fields that are not interpreted as markup.
+//! Renders an alert for Slack, Teams or a program. Texts go into fields that are not interpreted as
+//! markup.
 
 use std::cmp::Reverse;
 

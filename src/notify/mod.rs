@@ -1,7 +1,7 @@
 //! `--notify`: posts a command's result to a webhook.
 //!
-//! This runs after the command has printed its result and disconnected. Whatever goes wrong here is only a warning, so
-//! it never changes that result or the exit code.
+//! This runs after the command has printed its result and disconnected. Whatever goes wrong here is
+//! only a warning, so it never changes that result or the exit code.
 
 mod message;
 mod post;
@@ -83,7 +83,8 @@ pub fn send(
         Some(Err(error)) => {
             let why = error.with_causes();
             notifier.console.warn(&format!(
-                "problems are posted to {name} on every run, because whizbang can't record what it sent: {why}"
+                "problems are posted to {name} on every run, because whizbang can't record what it \
+                 sent: {why}"
             ));
             alert.notes.push(format!(
                 "This is posted on every run, because whizbang can't record that it was sent: {why}"

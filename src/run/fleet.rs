@@ -105,7 +105,8 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     })
 }
 
-/// The quoted words to repeat for one service: without `switches`, and without the options of scope and output.
+/// The quoted words to repeat for one service: without `switches`, and without the options of scope
+/// and output.
 fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
     let mut words = without(
         &argv[1..],

@@ -268,15 +268,23 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
         return error;
     }
     Error::new(ExitStatus::Unavailable, "no database specified")
-        .hint(format!("from your .NET service's directory, run {} to set up a profile", command!("connect")))
         .hint(format!(
-            "or use `{} --database-url postgres://USER@HOST/DATABASE`, or set WHIZBANG_DATABASE_URL",
+            "from your .NET service's directory, run {} to set up a profile",
+            command!("connect")
+        ))
+        .hint(format!(
+            "or use `{} --database-url postgres://USER@HOST/DATABASE`, or set \
+             WHIZBANG_DATABASE_URL",
             program()
         ))
-        .hint(format!("to try whizbang without a database, run {}", command!("demo")))
+        .hint(format!(
+            "to try whizbang without a database, run {}",
+            command!("demo")
+        ))
 }
 
-/// Logs each statement with its row count and duration for `-v`, and the driver's messages too for `-vv`.
+/// Logs each statement with its row count and duration for `-v`, and the driver's messages too for
+/// `-vv`.
 fn init_logging(verbose: u8) {
     let level = match verbose {
         0 => return,
@@ -310,7 +318,8 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
             .try_get_matches_from_mut(argv)
             .err()
             .unwrap_or(error);
-        // The process is about to end, and freeing the whole command tree would take a quarter of its time.
+        // The process is about to end, and freeing the whole command tree would take a quarter of
+        // its time.
         std::mem::forget(program);
         return show(&shown, is_help, streams);
     }
@@ -353,7 +362,8 @@ fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
     })
 }
 
-/// Prints help to standard output if it was requested, and to standard error if arguments were missing.
+/// Prints help to standard output if it was requested, and to standard error if arguments were
+/// missing.
 fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
     let (out, terminal) = if asked {
         (&mut streams.stdout, streams.stdout_is_terminal)

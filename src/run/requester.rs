@@ -1,4 +1,5 @@
-//! Decides whether a command becomes a request, and puts its command line into the only form that a runner accepts.
+//! Decides whether a command becomes a request, and puts its command line into the only form that a
+//! runner accepts.
 
 use std::ffi::OsString;
 
@@ -24,7 +25,8 @@ const DIRECT_FLAGS: [&str; 2] = ["--break-glass", "--reserve"];
 /// An approver's decision must come from their own database role, and needs no write privilege.
 const DECISIONS: [&str; 2] = ["operation approve", "operation reject"];
 
-/// Routes a change to a runner if this role is a requester. Fails at once if no runner would execute it.
+/// Routes a change to a runner if this role is a requester. Fails at once if no runner would
+/// execute it.
 pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -> Result<()> {
     match context.store.is_requester().await {
         Ok(true) => {}
@@ -57,7 +59,8 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
     Ok(())
 }
 
-/// The part of a command that a runner executes. Fails with forbidden (9) if it needs direct access.
+/// The part of a command that a runner executes. Fails with forbidden (9) if it needs direct
+/// access.
 pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
     let is_known = catalog::find(&parts.path).is_some_and(|command| command.can_be_requested);
     let is_allowed = is_known && (parts.path != "check" || parts.has("--ack"));
@@ -120,7 +123,8 @@ pub(super) fn parts(argv: &[impl Into<OsString> + Clone], now: Instant) -> Resul
     Ok(parts)
 }
 
-/// The values of an argument. Local times get an offset, because the runner may be in another time zone.
+/// The values of an argument. Local times get an offset, because the runner may be in another time
+/// zone.
 fn values<'m>(
     argument: &'m Arg,
     given: &'m ArgMatches,

@@ -1,8 +1,8 @@
 //! `whizbang runner`: executes the requests of roles that can't write.
 //!
-//! A request is only a command line. It is parsed and run like one that was typed here, with this process's own
-//! configuration, so every guard and policy applies. Each request gets a thread and a connection, so that a slow one
-//! doesn't hold up the others.
+//! A request is only a command line. It is parsed and run like one that was typed here, with this
+//! process's own configuration, so every guard and policy applies. Each request gets a thread and a
+//! connection, so that a slow one doesn't hold up the others.
 
 use std::collections::BTreeMap;
 use std::thread::{self, JoinHandle};
@@ -33,7 +33,8 @@ use crate::ui::{Console, Remark, Transcript};
 use crate::view::{Format, Layout};
 
 const POLL: Duration = Duration::from_millis(500);
-/// How long a runner counts as alive after a heartbeat. poll.sql hands its requests to others after the same time.
+/// How long a runner counts as alive after a heartbeat. poll.sql hands its requests to others after
+/// the same time.
 const LIFETIME: Duration = Duration::from_secs(10);
 const RECONNECT: Duration = Duration::from_secs(2);
 const HOUSEKEEPING: Duration = Duration::from_secs(3600);
@@ -54,7 +55,8 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
     let result = launch.clone().run(console, async |context| {
         serve(id, flags, &launch, context, &mut threads).await
     });
-    // The threads have received the signal too. Another runner continues what they leave unfinished.
+    // The threads have received the signal too. Another runner continues what they leave
+    // unfinished.
     let begun = Instant::now();
     while !threads.is_empty() && begun.elapsed() < GRACE {
         log_finished(&mut threads, console);
@@ -326,7 +328,8 @@ fn forbidden(why: &str) -> Error {
     )
 }
 
-/// Accepts only what a requester's whizbang would send: a command that can be requested, without global flags or files.
+/// Accepts only what a requester's whizbang would send: a command that can be requested, without
+/// global flags or files.
 fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
     let line: Vec<String> = [program().to_owned()]
         .into_iter()
@@ -358,7 +361,8 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
     Ok(command)
 }
 
-/// Requesters may continue only what they requested. Anyone else's plan has options that no runner has checked.
+/// Requesters may continue only what they requested. Anyone else's plan has options that no runner
+/// has checked.
 async fn own_operation(
     request: &Claimed,
     command: &CommandParts,

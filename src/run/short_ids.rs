@@ -34,7 +34,8 @@ pub(super) struct ShortIds {
 }
 
 impl ShortIds {
-    /// Finds the abbreviations, unless the command would change something without showing the whole ids first.
+    /// Finds the abbreviations, unless the command would change something without showing the whole
+    /// ids first.
     pub fn among(argv: &[OsString], on_terminal: bool) -> Self {
         // Building the whole command tree takes a few milliseconds, so check the words first.
         if !argv
@@ -94,7 +95,8 @@ impl ShortIds {
         )
     }
 
-    /// The command line with whole ids. A word that matches nothing stays, and the command reports it.
+    /// The command line with whole ids. A word that matches nothing stays, and the command reports
+    /// it.
     pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
         let mut whole = BTreeMap::new();
         for (word, short) in &self.words {

@@ -1,4 +1,5 @@
-//! Records problems with sagas as findings, so that operators see them in one list with those of the invariants.
+//! Records problems with sagas as findings, so that operators see them in one list with those of
+//! the invariants.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ use crate::error::{ExitStatus, Result};
 use crate::store::record::findings::{InvariantCheck, unsettled};
 use crate::store::record::repairs;
 
-/// Records violations of one of the saga's own invariants, and returns those that nobody has settled.
+/// Records violations of one of the saga's own invariants, and returns those that nobody has
+/// settled.
 ///
 /// If this role may not record findings, it returns all of them.
 pub async fn keep(

@@ -1,4 +1,5 @@
-//! Runs a configured command without a shell and with a timeout. Any processes that it starts end with it.
+//! Runs a configured command without a shell and with a timeout. Any processes that it starts end
+//! with it.
 //!
 //! The caller interprets the outcome.
 
@@ -29,8 +30,8 @@ pub enum Termination {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandResult {
     pub termination: Termination,
-    /// Standard output if the command succeeded and the output is readable, otherwise a phrase that says what went
-    /// wrong.
+    /// Standard output if the command succeeded and the output is readable, otherwise a phrase that
+    /// says what went wrong.
     pub output: Result<String, String>,
     /// The beginning of standard error.
     pub complaint: String,

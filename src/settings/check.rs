@@ -1,4 +1,5 @@
-//! Collects all errors and warnings for `config check`, including those of inactive profiles. It does not connect.
+//! Collects all errors and warnings for `config check`, including those of inactive profiles. It
+//! does not connect.
 
 use std::path::Path;
 
@@ -187,7 +188,8 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
             if !is_demo(profile) && !configuration.profiles.contains_key(profile) {
                 let name = invariant.name.as_deref().unwrap_or_default();
                 let message = format!(
-                    "invariant {name} in {shown} refers to the profile {profile}, which does not exist"
+                    "invariant {name} in {shown} refers to the profile {profile}, which does not \
+                     exist"
                 );
                 findings.push(Finding::new(Severity::Warning, message));
             }
@@ -196,7 +198,8 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     findings
 }
 
-/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active profile.
+/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active
+/// profile.
 fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let Some(shown) = configuration.shown.clone() else {

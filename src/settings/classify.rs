@@ -1,4 +1,5 @@
-//! Reads the `[[classify]]` rules and `[judgement]` thresholds, and builds the [`Judge`] for the active profile.
+//! Reads the `[[classify]]` rules and `[judgement]` thresholds, and builds the [`Judge`] for the
+//! active profile.
 
 use std::fmt::Display;
 use std::marker::PhantomData;

@@ -1,7 +1,7 @@
 //! Runs a command that prints a secret: `url_command` or `password_command`.
 //!
-//! Its standard output is never shown. On a terminal it may prompt. Otherwise its standard error is shown only if it
-//! fails, with passwords masked.
+//! Its standard output is never shown. On a terminal it may prompt. Otherwise its standard error is
+//! shown only if it fails, with passwords masked.
 
 use std::io::Read;
 use std::process::{Child, Command, Stdio};

@@ -1,4 +1,5 @@
-//! The demo's configuration. It is stored apart from the user's, and ignores variables that point to other databases.
+//! The demo's configuration. It is stored apart from the user's, and ignores variables that point
+//! to other databases.
 
 use std::path::PathBuf;
 
@@ -12,8 +13,9 @@ pub(super) fn is_demo(profile: &str) -> bool {
     DEMO_PROFILES.contains(&profile)
 }
 
-/// `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml` (by default under
-/// `~/.local/state`). Returns `None` if there is no home folder either.
+/// `$WHIZBANG_DEMO_DIR/config.toml`, or else
+/// `$XDG_STATE_HOME/whizbang/demo/config.toml` (by default under `~/.local/state`). Returns `None`
+/// if there is no home folder either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let folder = match env.var("WHIZBANG_DEMO_DIR") {
         Some(folder) => env.absolute(folder),

@@ -53,7 +53,8 @@ pub struct Candidate {
 }
 
 impl Candidate {
-    /// A name for its profile. The templates' `DefaultConnection` says nothing, so that takes the project's name.
+    /// A name for its profile. The templates' `DefaultConnection` says nothing, so that takes the
+    /// project's name.
     pub fn profile_name(&self) -> String {
         let is_generic = self.name.to_lowercase().starts_with("default");
         let project = self
@@ -272,7 +273,8 @@ impl Search<'_> {
             .filter_map(|(name, value)| Some((name.to_str()?, value.to_str()?)));
         let (named, others): (Vec<_>, Vec<_>) =
             variables.partition(|(name, _)| connection_name(name).is_some());
-        // Aspire also sets `MY_DB_URI` for `my-db`. It is only needed if the ordinary variable is missing.
+        // Aspire also sets `MY_DB_URI` for `my-db`. It is only needed if the ordinary variable is
+        // missing.
         let is_repeated = |name: &str| {
             named
                 .iter()

@@ -90,8 +90,8 @@ impl Env {
         self
     }
 
-    /// Returns `None` for an empty variable, as libpq does. Invalid UTF-8 is also `None`, but [`super::resolve()`]
-    /// rejects that earlier for all registered variables.
+    /// Returns `None` for an empty variable, as libpq does. Invalid UTF-8 is also `None`, but
+    /// [`super::resolve()`] rejects that earlier for all registered variables.
     pub fn var(&self, name: &str) -> Option<&str> {
         self.variables
             .get(OsStr::new(name))
@@ -143,8 +143,8 @@ impl Env {
         }
     }
 
-    /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The specification says to
-    /// ignore relative paths.
+    /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The
+    /// specification says to ignore relative paths.
     pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
         let chosen = self
             .var(variable)

@@ -31,8 +31,8 @@ use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 
-/// Path of the configuration file: `WHIZBANG_CONFIG`, else `$XDG_CONFIG_HOME/whizbang/config.toml` (by
-/// default in `~/.config`). `None` where there is no home folder either.
+/// Path of the configuration file: `WHIZBANG_CONFIG`, else `$XDG_CONFIG_HOME/whizbang/config.toml`
+/// (by default in `~/.config`). `None` where there is no home folder either.
 pub fn config_path(env: &Env) -> Option<PathBuf> {
     match env.var("WHIZBANG_CONFIG") {
         Some(path) => Some(env.absolute(path)),
@@ -148,7 +148,8 @@ fn trace_url<'de, D: Deserializer<'de>>(
     }
 }
 
-/// Reads the configuration file, if there is one. On failure, records every problem and returns `None`.
+/// Reads the configuration file, if there is one. On failure, records every problem and returns
+/// `None`.
 pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> {
     let Some(path) = config_path(env) else {
         return Some(Configuration::default());
@@ -253,7 +254,8 @@ pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
 
 type FindProblems = fn(&DeTable<'_>, &mut Vec<Fault>);
 
-/// Parses the text. `find` first checks it key by key, so that every problem is reported rather than only the first.
+/// Parses the text. `find` first checks it key by key, so that every problem is reported rather
+/// than only the first.
 fn parse<T: for<'de> Deserialize<'de>>(
     text: &str,
     shown: &str,

@@ -1,7 +1,7 @@
 //! Settings that come only from the configuration file.
 //!
-//! A run that does not need the file to connect continues even if the file is invalid. These settings are then unknown
-//! rather than unset, and code that depends on them must fail.
+//! A run that does not need the file to connect continues even if the file is invalid. These
+//! settings are then unknown rather than unset, and code that depends on them must fail.
 
 use std::sync::Arc;
 
@@ -21,8 +21,8 @@ impl<T> FileSetting<T> {
         Self { value, fault }
     }
 
-    /// Returns the value, or fails if the file is unreadable. Use this for guards and anything else that must be
-    /// correct.
+    /// Returns the value, or fails if the file is unreadable. Use this for guards and anything else
+    /// that must be correct.
     ///
     /// `what` completes the sentence "cannot determine ..".
     pub fn known(&self, what: &str) -> Result<&T> {

@@ -26,7 +26,8 @@ pub struct SettingsFlags {
     /// Read all services in the database
     #[arg(long, global = true, conflicts_with = "schemas")]
     pub all_schemas: bool,
-    /// Read only the rows that row-level security shows this role, and mark results as partial [env: WHIZBANG_PARTIAL_VIEW]
+    /// Read only the rows that row-level security shows this role, and mark results as partial
+    /// [env: WHIZBANG_PARTIAL_VIEW]
     #[arg(long, global = true)]
     pub partial_view: bool,
     /// Timeout for the whole command

@@ -28,9 +28,16 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
         return Ok(fleet.profiles);
     }
     let known: Vec<String> = fleets.into_keys().collect();
-    Err(Error::config(format!("unknown fleet `{name}`")).hint(if known.is_empty() { format!(
-            "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the configuration file"
-        ) } else { format!("choose from: {}", known.join(", ")) }))
+    Err(
+        Error::config(format!("unknown fleet `{name}`")).hint(if known.is_empty() {
+            format!(
+                "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the \
+                 configuration file"
+            )
+        } else {
+            format!("choose from: {}", known.join(", "))
+        }),
+    )
 }
 
 /// The names of all fleets. There are none if the configuration has a mistake.

@@ -1,4 +1,5 @@
-//! Looks up a libpq parameter in the connection string, then in the service file, then in the environment.
+//! Looks up a libpq parameter in the connection string, then in the service file, then in the
+//! environment.
 
 use super::connection_string::ConnectionString;
 use super::env::Env;
@@ -14,7 +15,8 @@ pub(super) struct Lookup<'a> {
 }
 
 impl<'a> Lookup<'a> {
-    /// Builds the lookup. If `string` or a variable names a service, its section of the service file is read too.
+    /// Builds the lookup. If `string` or a variable names a service, its section of the service
+    /// file is read too.
     pub fn open(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Result<Self> {
         let mut lookup = Self::without_service(string, env);
         if let Some(service) = lookup.value("service") {
@@ -68,11 +70,14 @@ impl<'a> Lookup<'a> {
         for string in &self.strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {
                 problems.push(
-                    Error::config(format!("unknown parameter `{name}` in the URL from {}", string.origin))
-                        .hint(
-                            "remove it or use the libpq name; other drivers' parameters (such as Timeout or \
-                         Pooling) don't work in a URL",
-                        ),
+                    Error::config(format!(
+                        "unknown parameter `{name}` in the URL from {}",
+                        string.origin
+                    ))
+                    .hint(
+                        "remove it or use the libpq name; other drivers' parameters (such as \
+                         Timeout or Pooling) don't work in a URL",
+                    ),
                 );
             }
         }

@@ -34,8 +34,8 @@ impl fmt::Display for Secret {
     }
 }
 
-/// Masks likely passwords in external text, such as a command's output: everything between `://` and the last `@` of a
-/// word, and the value of any `password=`.
+/// Masks likely passwords in external text, such as a command's output: everything between `://`
+/// and the last `@` of a word, and the value of any `password=`.
 pub(super) fn mask_passwords(text: &str) -> String {
     text.split_inclusive(char::is_whitespace)
         .map(mask_word)

@@ -1,7 +1,8 @@
-//! Settings: flags > `WHIZBANG_*` > profile > `DATABASE_URL`, service file, `PG*`, password file > defaults.
+//! Settings: flags > `WHIZBANG_*` > profile > `DATABASE_URL`, service file, `PG*`, password file >
+//! defaults.
 //!
-//! This module reads files and the injected [`Env`] to decide what to connect to, strictly by libpq's rules. The store
-//! does the connecting.
+//! This module reads files and the injected [`Env`] to decide what to connect to, strictly by
+//! libpq's rules. The store does the connecting.
 
 mod channel_binding;
 mod check;

@@ -61,7 +61,8 @@ impl NewProfile {
         }
     }
 
-    /// Adds the profile to the text of the configuration file, and leaves the rest exactly as it is.
+    /// Adds the profile to the text of the configuration file, and leaves the rest exactly as it
+    /// is.
     pub fn added_to_configuration(&self, env: &Env) -> Result<Rewritten> {
         let name = &self.name;
         if name.is_empty()

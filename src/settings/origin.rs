@@ -18,7 +18,8 @@ pub enum Origin {
         name: String,
         file: String,
     },
-    /// A file that is not about one profile: the configuration, the password file, a default certificate.
+    /// A file that is not about one profile: the configuration, the password file, a default
+    /// certificate.
     File(String),
     /// A section of the configuration file, such as `notify.team`.
     Section(String),

@@ -69,7 +69,8 @@ const fn refused(
 }
 
 const NO_GSS: &str = "use TLS; GSSAPI is not supported";
-const NO_REVOCATION: &str = "remove it; revocation lists are not checked, so the connection would be less secure than requested";
+const NO_REVOCATION: &str = "remove it; revocation lists are not checked, so the connection would \
+                             be less secure than requested";
 const NO_AUTH_LIST: &str = "remove it; whizbang cannot restrict the server's authentication method";
 
 const NO_SCRAM_KEY: &str = "put the password in PGPASSWORD or ~/.pgpass";
@@ -99,9 +100,11 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         variable: None,
         treatment: Treatment::Used,
     },
-    // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an alternative.
+    // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an
+    // alternative.
     used("channel_binding", "PGCHANNELBINDING"),
-    // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is short.
+    // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is
+    // short.
     ignored("application_name", Some("PGAPPNAME")),
     ignored("fallback_application_name", None),
     ignored("client_encoding", Some("PGCLIENTENCODING")),

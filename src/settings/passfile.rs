@@ -39,7 +39,8 @@ pub(super) fn find(
     }
     if is_open_to_others(&metadata) {
         notes.push(format!(
-            "the password file {shown} is ignored because other users can read it; run `chmod 600 {shown}`"
+            "the password file {shown} is ignored because other users can read it; run `chmod 600 \
+             {shown}`"
         ));
         return None;
     }
@@ -92,7 +93,8 @@ pub(super) fn is_open_to_others(_: &std::fs::Metadata) -> bool {
     false
 }
 
-/// `host:port:database:user:password`; `*` matches anything, a backslash takes the next character literally.
+/// `host:port:database:user:password`; `*` matches anything, a backslash takes the next character
+/// literally.
 fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
     if line.starts_with('#') {
         return None;
@@ -115,7 +117,8 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
     (!password.is_empty()).then_some(password)
 }
 
-/// A socket in a default folder matches `localhost`. Upstream and the distributions use different defaults.
+/// A socket in a default folder matches `localhost`. Upstream and the distributions use different
+/// defaults.
 fn host_of(host: &Host) -> String {
     match host {
         Host::Tcp(name) => name.clone(),

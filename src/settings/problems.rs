@@ -1,4 +1,5 @@
-//! Collects configuration problems. `config check` shows all of them; other commands show the first.
+//! Collects configuration problems. `config check` shows all of them; other commands show the
+//! first.
 
 use crate::domain::printed::command;
 use crate::error::{Error, Result};

@@ -1,7 +1,7 @@
 //! Selects the URL and the profile.
 //!
-//! A URL from a source with higher precedence disables the profile, so that the profile's environment and schema are
-//! never applied to a different database.
+//! A URL from a source with higher precedence disables the profile, so that the profile's
+//! environment and schema are never applied to a different database.
 
 use super::command::SecretCommand;
 use super::connection_string::ConnectionString;
@@ -32,8 +32,8 @@ pub(super) struct SelectedSource {
     pub demo: Option<Configuration>,
 }
 
-/// Whether the target depends on the configuration file. It does not if a flag or variable overrides the URL, or if the
-/// demo is selected.
+/// Whether the target depends on the configuration file. It does not if a flag or variable
+/// overrides the URL, or if the demo is selected.
 pub(super) fn needs_configuration(flags: &SettingsFlags, env: &Env) -> bool {
     match named(flags, env) {
         Ok(Some(SourceChoice::Url(_))) => false,

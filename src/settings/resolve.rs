@@ -35,8 +35,8 @@ pub struct Settings {
     pub target: ConnectTarget,
     pub profile: Option<Sourced<String>>,
     pub environment: Option<Sourced<String>>,
-    /// The default profile, if it is a production profile and a variable (the origin) overrides it with another
-    /// database.
+    /// The default profile, if it is a production profile and a variable (the origin) overrides it
+    /// with another database.
     pub overridden_production_profile: Option<Sourced<String>>,
     pub schemas: Sourced<Scope>,
     /// The template for links to a message's trace.
@@ -69,13 +69,14 @@ pub struct Settings {
     pub sagas: FileSetting<Sourced<Vec<Definition>>>,
     /// The rules and thresholds for classifying errors.
     pub judge: FileSetting<Arc<Judge>>,
-    /// The error in the configuration file, if this run continues without the file. Every [`FileSetting`] is then
-    /// unknown.
+    /// The error in the configuration file, if this run continues without the file. Every
+    /// [`FileSetting`] is then unknown.
     pub left_out: Option<Arc<str>>,
 }
 
 impl Settings {
-    /// A redactor for the built-in keys and those of the configuration, as far as that could be read.
+    /// A redactor for the built-in keys and those of the configuration, as far as that could be
+    /// read.
     pub fn redactor(&self) -> Redactor {
         Redactor::with_defaults(&self.redact_keys.shown().value)
     }
@@ -125,8 +126,8 @@ fn is_production(environment: &str) -> bool {
         .any(|name| environment.eq_ignore_ascii_case(name))
 }
 
-/// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a variable may be left
-/// over from earlier work.
+/// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a
+/// variable may be left over from earlier work.
 fn overridden_production_profile(
     configuration: &Configuration,
     selected: &SelectedSource,
@@ -141,10 +142,11 @@ fn overridden_production_profile(
     wanted.then(|| Sourced::new(name.clone(), url.origin.clone()))
 }
 
-/// Resolves all settings. Reads the configuration and password files, and runs the profile's `url_command`.
+/// Resolves all settings. Reads the configuration and password files, and runs the profile's
+/// `url_command`.
 ///
-/// Conflicting or out-of-range flags are usage errors; anything else is a configuration error. No message contains a
-/// password.
+/// Conflicting or out-of-range flags are usage errors; anything else is a configuration error. No
+/// message contains a password.
 pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
     let mut problems = Problems::default();
     let settings = gather(flags, env, &mut problems);

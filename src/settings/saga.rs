@@ -1,4 +1,5 @@
-//! Validates `[saga.NAME]` sections and turns them into [`Definition`]s. It does not check that the queries run.
+//! Validates `[saga.NAME]` sections and turns them into [`Definition`]s. It does not check that the
+//! queries run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -131,7 +132,8 @@ impl CallFile {
         })
     }
 
-    /// Validates the call. `changes` means that it has side effects and therefore needs the repair key.
+    /// Validates the call. `changes` means that it has side effects and therefore needs the repair
+    /// key.
     fn problem(&self, changes: bool) -> Option<String> {
         let has = |place: &str| {
             self.command
@@ -249,7 +251,8 @@ fn call_problems(
 /// Validates a saga section as a whole.
 fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     let mut wrong = Vec::new();
-    // Without a query, the section extends one of the library's sagas, whose states and messages are fixed.
+    // Without a query, the section extends one of the library's sagas, whose states and messages
+    // are fixed.
     let states = [
         &file.terminal,
         &file.succeeded,

@@ -206,8 +206,14 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
     match list(&given.value).iter().map(port).collect() {
         Some(ports) => Ok(Sourced::new(ports, given.origin)),
         // Never show the value: it may be part of a password that was not URL-encoded.
-        None => Err(Error::config(format!("the port from {} is not a number from 1 to 65535", given.origin))
-            .hint("put the port after the host, as in db.example:5432; in a password, encode : as %3A and / as %2F")),
+        None => Err(Error::config(format!(
+            "the port from {} is not a number from 1 to 65535",
+            given.origin
+        ))
+        .hint(
+            "put the port after the host, as in db.example:5432; in a password, encode : as %3A \
+             and / as %2F",
+        )),
     }
 }
 

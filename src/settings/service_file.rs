@@ -9,7 +9,8 @@ use super::parameters;
 use crate::error::{Error, Result};
 use crate::input::limits::{SETTINGS_BYTES, read_file};
 
-/// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages, source builds.
+/// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages,
+/// source builds.
 const SYSTEM_FOLDERS: [&str; 3] = [
     "/etc/postgresql-common",
     "/etc/sysconfig/pgsql",

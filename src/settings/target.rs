@@ -19,8 +19,8 @@ use super::variables::PARENT_SERVER;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, Result};
 
-/// Servers, a database and a login. Displays as `user@host:port/database` plus any explicit address, never with the
-/// password.
+/// Servers, a database and a login. Displays as `user@host:port/database` plus any explicit
+/// address, never with the password.
 #[derive(Clone, Debug)]
 pub struct ConnectTarget {
     /// The server that is tried first, in most cases the only one.
@@ -43,7 +43,8 @@ pub struct ConnectTarget {
     pub client_key: Option<Sourced<PathBuf>>,
     /// Server settings from `options` or `PGOPTIONS`, as name and value.
     pub server_options: Option<Sourced<Vec<(String, String)>>>,
-    /// The schemas of a driver's `Search Path`. The first one that holds a service is chosen by default.
+    /// The schemas of a driver's `Search Path`. The first one that holds a service is chosen by
+    /// default.
     pub search_path: Vec<String>,
     /// Prints the password for each new connection.
     pub password_command: Option<SecretCommand>,
@@ -68,7 +69,8 @@ impl ConnectTarget {
         }
     }
 
-    /// Makes the password come from a command. Until that has run, the password is only known by its origin.
+    /// Makes the password come from a command. Until that has run, the password is only known by
+    /// its origin.
     pub(super) fn with_password_command(mut self, command: SecretCommand) -> Self {
         self.set_password(&Sourced::new(Secret::new(""), Origin::PasswordCommand));
         Self {
@@ -122,8 +124,8 @@ impl ConnectTarget {
         format!("{address} {}:{}", host.value, port.value)
     }
 
-    /// Restricts the target to the server at `place`. A target without that server is a different database and stays
-    /// unchanged.
+    /// Restricts the target to the server at `place`. A target without that server is a different
+    /// database and stays unchanged.
     fn restricted_to(self, place: &str) -> Self {
         let Some((address, name)) = place.split_once(' ') else {
             return self;
@@ -147,9 +149,10 @@ impl ConnectTarget {
 
     /// The mode actually used, which is never weaker than the one requested.
     ///
-    /// As in libpq, sockets use no TLS, and `require` verifies if there is a root certificate. Two modes are stronger
-    /// than in libpq. `allow` becomes `prefer`, because sqlx would never try TLS. `verify-ca` becomes `verify-full`,
-    /// because sqlx also trusts the system's authorities, so any public certificate would pass without the name check.
+    /// As in libpq, sockets use no TLS, and `require` verifies if there is a root certificate. Two
+    /// modes are stronger than in libpq. `allow` becomes `prefer`, because sqlx would never try
+    /// TLS. `verify-ca` becomes `verify-full`, because sqlx also trusts the system's authorities,
+    /// so any public certificate would pass without the name check.
     pub fn effective_sslmode(&self) -> SslMode {
         if self
             .servers()
@@ -165,7 +168,8 @@ impl ConnectTarget {
         }
     }
 
-    /// Describes where the values came from: `host, port from DATABASE_URL; password from ~/.pgpass`.
+    /// Describes where the values came from: `host, port from DATABASE_URL; password from
+    /// ~/.pgpass`.
     pub fn origins(&self) -> String {
         let server = &self.server;
         let mut from: Vec<(&Origin, Vec<&str>)> = Vec::new();
@@ -328,7 +332,8 @@ fn schemas(search_path: &str) -> Vec<String> {
     search_path.split(',').map(str::trim).map(name).collect()
 }
 
-/// Warns if address and host come from different sources, because one may be left over from earlier work.
+/// Warns if address and host come from different sources, because one may be left over from earlier
+/// work.
 fn mixed_origins_note(server: &Server) -> Option<String> {
     let address = server
         .address
@@ -363,8 +368,9 @@ fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
     Ok(user)
 }
 
-/// Characters that make sqlx panic when it prepares the name for SCRAM (RFC 4013: private use, replacement,
-/// tags, and right-to-left letters, which may not follow the protocol's own left-to-right prefix).
+/// Characters that make sqlx panic when it prepares the name for SCRAM (RFC 4013: private use,
+/// replacement, tags, and right-to-left letters, which may not follow the protocol's own
+/// left-to-right prefix).
 fn breaks_login(character: char) -> bool {
     matches!(character,
         '\u{340}' | '\u{341}' | '\u{590}'..='\u{8ff}' | '\u{2ff0}'..='\u{2ffb}' | '\u{e000}'..='\u{f8ff}'

@@ -1,4 +1,5 @@
-//! Resolves TLS settings by libpq's rules. Where sqlx behaves differently, we compensate or reject the setting.
+//! Resolves TLS settings by libpq's rules. Where sqlx behaves differently, we compensate or reject
+//! the setting.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -68,7 +69,8 @@ impl fmt::Display for SslMode {
 pub enum RootCertificates {
     /// The authorities that the operating system trusts (`sslrootcert=system`).
     System,
-    /// The authorities in a PEM file. sqlx also trusts the system's, and the target's notes warn of that.
+    /// The authorities in a PEM file. sqlx also trusts the system's, and the target's notes warn of
+    /// that.
     File(PathBuf),
 }
 
@@ -184,8 +186,8 @@ fn mode(
 ) -> Option<Sourced<SslMode>> {
     let Some(given) = lookup.value("sslmode") else {
         return Some(match wants_system {
-            // As in libpq, the default is the strongest mode, because anybody can get a certificate from the system's
-            // authorities.
+            // As in libpq, the default is the strongest mode, because anybody can get a certificate
+            // from the system's authorities.
             true => Sourced::new(SslMode::VerifyFull, Origin::Derived("sslrootcert=system")),
             false => Sourced::default(SslMode::Prefer),
         });
@@ -263,7 +265,8 @@ fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Re
     )))
 }
 
-/// As in libpq, group and others must have no access to the key, except that the group may read a key that root owns.
+/// As in libpq, group and others must have no access to the key, except that the group may read a
+/// key that root owns.
 #[cfg(unix)]
 fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
     use std::os::unix::fs::MetadataExt;
@@ -320,12 +323,12 @@ fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) ->
         return notes;
     };
     notes.push(match mode {
-        SslMode::VerifyFull => {
-            "the system's certificate authorities are trusted in addition to sslrootcert".to_owned()
-        }
+        SslMode::VerifyFull => "the system's certificate authorities are trusted in addition to \
+                                sslrootcert"
+            .to_owned(),
         _ => format!(
-            "with sslmode {mode} the host name is checked as with verify-full, because the system's \
-                 certificate authorities are trusted in addition to sslrootcert"
+            "with sslmode {mode} the host name is checked as with verify-full, because the \
+             system's certificate authorities are trusted in addition to sslrootcert"
         ),
     });
     if env.home().is_some_and(has_revocations) {

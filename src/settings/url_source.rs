@@ -1,5 +1,5 @@
-//! A profile's `url_from`: a reference to a connection string that is kept somewhere else, so that no password is
-//! copied into the configuration.
+//! A profile's `url_from`: a reference to a connection string that is kept somewhere else, so that
+//! no password is copied into the configuration.
 
 use std::path::{Path, PathBuf};
 

@@ -1,5 +1,5 @@
-//! The environment variables that are documented and validated. A few others are read too, such as `WHIZBANG_NOW`,
-//! `TERM` and `PATH`.
+//! The environment variables that are documented and validated. A few others are read too, such as
+//! `WHIZBANG_NOW`, `TERM` and `PATH`.
 
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {

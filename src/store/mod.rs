@@ -1,13 +1,14 @@
 //! The shared repository layer: the only place that knows SQL.
 //!
-//! [`Store`] owns the connection and has two entry points: [`Store::read`] gives a [`ReadTx`] (server-side
-//! READ ONLY, always rolled back), [`Store::mutate`] gives an [`AuditedTx`], the only type that
-//! the writing functions accept. Nothing else gives access to the connection.
+//! [`Store`] owns the connection and has two entry points: [`Store::read`] gives a [`ReadTx`]
+//! (server-side READ ONLY, always rolled back), [`Store::mutate`] gives an [`AuditedTx`], the only
+//! type that the writing functions accept. Nothing else gives access to the connection.
 //!
 //! # Writing a statement
 //!
-//! Declare it once with `queries!`, in the module that sends it. Write up to five lines in place, and anything longer in
-//! a file, `<room>/<subject>/<query>.sql`. A test prepares every declared query on every schema that has what it needs.
+//! Declare it once with `queries!`, in the module that sends it. Write up to five lines in place,
+//! and anything longer in a file, `<room>/<subject>/<query>.sql`. A test prepares every declared
+//! query on every schema that has what it needs.
 //!
 //! ```text
 //! queries! {
@@ -20,15 +21,19 @@
 //! tx.rows("look for purged streams", statement(PURGED).bind(streams)).await
 //! ```
 //!
-//! The parts are joined; shared ones are in `service/fragments.rs`. `needs` lists what only some schemas have, and `tables` what
-//! `{table}` can stand for (see `service/columns.rs`). Values are always parameters.
+//! The parts are joined; shared ones are in `service/fragments.rs`. `needs` lists what only some
+//! schemas have, and `tables` what `{table}` can stand for (see `service/columns.rs`). Values are
+//! always parameters.
 //!
-//! A statement whose arguments are all ids, numbers, times or `&'static str` takes one round trip, which `tx.batch` and `tx.foresee`
-//! share among several. Any `String` or JSON, or a long array, makes it two. Pass the service's name as `tx.service()`.
+//! A statement whose arguments are all ids, numbers, times or `&'static str` takes one round trip,
+//! which `tx.batch` and `tx.foresee` share among several. Any `String` or JSON, or a long array,
+//! makes it two. Pass the service's name as `tx.service()`.
 //!
-//! Write for the newest schema of the service. `service/shapes.rs` makes older schemas look like the newest.
+//! Write for the newest schema of the service. `service/shapes.rs` makes older schemas look like
+//! the newest.
 //!
-//! Only `service/shapes.rs` knows how the work tables differ between schemas. Read its shapes, each with an alias:
+//! Only `service/shapes.rs` knows how the work tables differ between schemas. Read its shapes, each
+//! with an alias:
 //!
 //! | shape | rows |
 //! |---|---|
@@ -44,23 +49,26 @@
 //! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
 //! | `purge_markers`, `stream_lifecycle` and others | those of a newer table, or none if the schema or the role's grants lack it |
 //!
-//! A shape has only the columns that the statement names. So a statement names a work table itself, or gets its name as `{table}`, if it
-//! takes the image of whole rows, and also if it locks or writes one. A test lists those that name one.
+//! A shape has only the columns that the statement names. So a statement names a work table itself,
+//! or gets its name as `{table}`, if it takes the image of whole rows, and also if it locks or
+//! writes one. A test lists those that name one.
 //!
-//! In other tables, a column that some schemas lack is named without its table, inside of
-//! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
-//! outer null. A table that some schemas lack needs a query of its own.
+//! In other tables, a column that some schemas lack is named without its table, inside of `FROM
+//! (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column,
+//! the name resolves to the outer null. A table that some schemas lack needs a query of its own.
 //!
-//! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which refuse a
-//! nondeterministic collation. SQL is ASCII outside of comments.
+//! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which
+//! refuse a nondeterministic collation. SQL is ASCII outside of comments.
 //!
-//! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing and keeps the index, in a
-//! condition as well as in `ORDER BY`, so a variant of a statement needs no second query.
+//! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing
+//! and keeps the index, in a condition as well as in `ORDER BY`, so a variant of a statement needs
+//! no second query.
 //!
-//! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
-//! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
-//! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans.
-//! A report that has to scan can stop early in a very large table: see `service/parts.rs`.
+//! The tables of a service in trouble are large, and their statistics may be old. A statement that
+//! runs often must not read one of them from end to end: ask for a value by a subquery rather than
+//! by `EXISTS`, give both ends of a range rather than a limit, and write `OFFSET 0` where the
+//! planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans. A
+//! report that has to scan can stop early in a very large table: see `service/parts.rs`.
 
 /// The text of a file, by its path below `src/store`.
 macro_rules! sql {

@@ -32,7 +32,8 @@ pub struct Console {
     progress_bar: ProgressBar,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
-    /// The previous remark, if it was a warning. A step that warns for each of its parts says it only once.
+    /// The previous remark, if it was a warning. A step that warns for each of its parts says it
+    /// only once.
     last_warning: Option<String>,
 }
 
@@ -96,7 +97,8 @@ impl Console {
         &mut self.layout
     }
 
-    /// Whether a person can be asked: standard input and standard error are terminals, and the format is a table.
+    /// Whether a person can be asked: standard input and standard error are terminals, and the
+    /// format is a table.
     pub fn interactive(&self) -> bool {
         self.stdin_is_terminal
             && self.stderr_is_terminal
@@ -108,7 +110,8 @@ impl Console {
         self.stdin_is_terminal && self.stdout_is_terminal
     }
 
-    /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a terminal.
+    /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
+    /// terminal.
     pub fn progress(&mut self, what: &str, total: Option<u64>) -> Progress {
         let progress = Progress::new(what, total, self.stderr_is_terminal && !self.quiet);
         self.progress_bar = progress.bar();
@@ -140,7 +143,8 @@ impl Console {
         report.write(writer).map_err(output_failure)
     }
 
-    /// Says how to get the next page, if there is one. A recorded page has no cursor until it is merged.
+    /// Says how to get the next page, if there is one. A recorded page has no cursor until it is
+    /// merged.
     pub fn offer_next(&mut self, page: &Page) {
         let (Some(cursor), None) = (&page.next, &self.transcript) else {
             return;
@@ -149,7 +153,8 @@ impl Console {
         // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
         if self.layout.format == Format::Ids {
             self.warn(&format!(
-                "the list of ids is incomplete because --limit is {}; raise it, or continue with --after '{cursor}'",
+                "the list of ids is incomplete because --limit is {}; raise it, or continue with \
+                 --after '{cursor}'",
                 page.limit
             ));
         } else {
@@ -269,7 +274,8 @@ impl Console {
         }
     }
 
-    /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging indent.
+    /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging
+    /// indent.
     fn line(&mut self, style: Style, label: &str, text: &str) {
         let text = escape_terminal(text);
         let words = text.trim_start();

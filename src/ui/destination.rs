@@ -1,6 +1,7 @@
 //! Writes output files atomically, without overwriting one by accident.
 //!
-//! Symbolic links are followed. Pipes, devices and folders are refused, because they can't be replaced atomically.
+//! Symbolic links are followed. Pipes, devices and folders are refused, because they can't be
+//! replaced atomically.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
@@ -18,7 +19,8 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// Creates a file that only its owner can read. Without `force`, an existing file is a conflict (6).
+    /// Creates a file that only its owner can read. Without `force`, an existing file is a conflict
+    /// (6).
     pub fn create(path: &Path, force: bool) -> Result<Self> {
         if !force && path.symlink_metadata().is_ok() {
             return Err(taken(path));
@@ -45,7 +47,8 @@ impl Destination {
         })
     }
 
-    /// Makes the file world-readable regardless of the umask, for a collector that runs as another user.
+    /// Makes the file world-readable regardless of the umask, for a collector that runs as another
+    /// user.
     #[cfg(unix)]
     pub fn readable_by_all(&mut self) -> Result<()> {
         self.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
@@ -74,7 +77,8 @@ impl Destination {
         if self.force {
             fs::rename(&self.temporary, &self.path).map_err(fail)?;
             self.kept = true;
-            // Syncing the folder makes the rename durable. If that fails, the file is still written.
+            // Syncing the folder makes the rename durable. If that fails, the file is still
+            // written.
             let folder = self
                 .path
                 .parent()
@@ -115,8 +119,12 @@ fn regular_file(path: &Path) -> Result<PathBuf> {
             return path.canonicalize().map_err(|error| failure(path, error));
         }
         Ok(_) => {
-            return Err(failure(path, io::Error::other("it is not a regular file"))
-                .hint("specify a regular file, or redirect standard output to write to a pipe or device"));
+            return Err(
+                failure(path, io::Error::other("it is not a regular file")).hint(
+                    "specify a regular file, or redirect standard output to write to a pipe or \
+                     device",
+                ),
+            );
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(failure(path, error)),

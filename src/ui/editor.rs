@@ -46,7 +46,8 @@ impl Draft {
         Ok(draft)
     }
 
-    /// Runs the shell command `editor` and returns the edited text. If the editor fails, that counts as declining (5).
+    /// Runs the shell command `editor` and returns the edited text. If the editor fails, that
+    /// counts as declining (5).
     pub fn edit(&self, editor: &str) -> Result<String> {
         let ended = Command::new("sh")
             .arg("-c")

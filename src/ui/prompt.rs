@@ -1,4 +1,5 @@
-//! Terminal prompts. Callers must check that the session is interactive. Ctrl-C is an interrupted error (130).
+//! Terminal prompts. Callers must check that the session is interactive. Ctrl-C is an interrupted
+//! error (130).
 
 use dialoguer::console::{Key, Term};
 use dialoguer::{Confirm, Input, Select};
@@ -11,8 +12,8 @@ use crate::view::wrap;
 /// Columns reserved for the answer.
 const ANSWER: usize = 12;
 
-/// The triage screen sets this variable for its commands, so that a key meant for the list can't answer a question.
-/// It isn't the default, because scripts may type their answers ahead.
+/// The triage screen sets this variable for its commands, so that a key meant for the list can't
+/// answer a question. It isn't the default, because scripts may type their answers ahead.
 pub const DISCARD_TYPEAHEAD: &str = "WHIZBANG_DISCARD_TYPEAHEAD";
 
 /// Asks a yes-or-no question that defaults to no.
@@ -46,7 +47,8 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
     chosen.map_err(unanswered)?.ok_or_else(declined)
 }
 
-/// Prints all but the last line of a question and returns that line, because dialoguer can redraw only one line.
+/// Prints all but the last line of a question and returns that line, because dialoguer can redraw
+/// only one line.
 fn last_line(question: &str) -> dialoguer::Result<String> {
     if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
         tcflush(std::io::stdin(), FlushArg::TCIFLUSH).map_err(std::io::Error::from)?;

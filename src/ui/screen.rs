@@ -59,7 +59,8 @@ impl Screen {
         terminal::size().unwrap_or((80, 24))
     }
 
-    /// Draws one frame as a synchronized update, so that the selection never appears next to another row's remedies.
+    /// Draws one frame as a synchronized update, so that the selection never appears next to
+    /// another row's remedies.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> Result<()> {
         queue!(io::stdout(), BeginSynchronizedUpdate).map_err(failure)?;
         let drawn = self.terminal.draw(|frame| {
@@ -82,7 +83,8 @@ impl Screen {
         self.keyboard.key().await
     }
 
-    /// Waits for Enter, Esc, `q` or Ctrl-C on the normal screen, so that the user can read what a command printed.
+    /// Waits for Enter, Esc, `q` or Ctrl-C on the normal screen, so that the user can read what a
+    /// command printed.
     pub async fn pause(prompt: &str) -> Result<()> {
         let mut keyboard = Keyboard::open()?;
         write!(io::stdout(), "{}", prompt.replace('\n', "\r\n"))

@@ -1,4 +1,5 @@
-//! The standard streams, and whether they are terminals. A recording console replaces them with streams in memory.
+//! The standard streams, and whether they are terminals. A recording console replaces them with
+//! streams in memory.
 
 use std::io::{self, IsTerminal, Read, Write};
 

@@ -1,4 +1,5 @@
-//! What a command would have printed, kept so that the answers of several databases can be printed as one.
+//! What a command would have printed, kept so that the answers of several databases can be printed
+//! as one.
 
 use crate::view::Recorded;
 

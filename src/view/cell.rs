@@ -18,7 +18,8 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Works out the cells of nested rows. `fields` are those that were given to [`Column::nested`].
+    /// Works out the cells of nested rows. `fields` are those that were given to
+    /// [`Column::nested`].
     pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
         let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
         Self {
@@ -28,7 +29,8 @@ impl Rows {
     }
 }
 
-/// A status word with a time. Machine formats print only the word, because they have a separate time column.
+/// A status word with a time. Machine formats print only the word, because they have a separate
+/// time column.
 #[derive(Clone, Copy, Debug)]
 pub struct WordAt {
     /// In machine formats: `held-until-deploy`.

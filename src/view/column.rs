@@ -1,4 +1,5 @@
-//! Columns: the name and meaning of a value in a report, how tables show it, and how a row yields its cell.
+//! Columns: the name and meaning of a value in a report, how tables show it, and how a row yields
+//! its cell.
 
 use std::fmt;
 
@@ -11,7 +12,8 @@ pub struct Column {
     pub key: &'static str,
     /// What the field means, with its unit.
     pub doc: &'static str,
-    /// The label in tables, if the key doesn't make a good one. In a record, an empty label makes a headline.
+    /// The label in tables, if the key doesn't make a good one. In a record, an empty label makes a
+    /// headline.
     label: Option<&'static str>,
     /// Comes first in a record, because it answers the reader's question.
     pub lead: bool,
@@ -131,7 +133,8 @@ impl Column {
         first.to_uppercase() + rest
     }
 
-    /// The heading in a list. It is the key by default, so that people can tell what `--columns` takes.
+    /// The heading in a list. It is the key by default, so that people can tell what `--columns`
+    /// takes.
     pub(super) fn heading(&self) -> String {
         self.label.unwrap_or(self.key).to_uppercase()
     }
@@ -158,7 +161,8 @@ impl Column {
         }
     }
 
-    /// Moves the text to one line below its row if it does not fit. Use this for errors, whose first words matter most.
+    /// Moves the text to one line below its row if it does not fit. Use this for errors, whose
+    /// first words matter most.
     #[must_use]
     pub const fn below(self) -> Self {
         Self {
@@ -203,7 +207,8 @@ impl Column {
         }
     }
 
-    /// Restricts `-o ids` to rows with one of these values, because the next command will act on those ids.
+    /// Restricts `-o ids` to rows with one of these values, because the next command will act on
+    /// those ids.
     #[must_use]
     pub const fn ids_of(self, ids_of: &'static [&'static str]) -> Self {
         Self { ids_of, ..self }
@@ -218,7 +223,8 @@ impl Column {
     }
 }
 
-/// A column's priority. When a table does not fit the terminal, higher priorities get their space first.
+/// A column's priority. When a table does not fit the terminal, higher priorities get their space
+/// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Need {
     Least,

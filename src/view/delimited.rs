@@ -31,8 +31,8 @@ pub fn record(
     line(out, visible.iter().map(|&index| field(&cells[index])))
 }
 
-/// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could otherwise inject one
-/// that leaks the sheet.
+/// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could
+/// otherwise inject one that leaks the sheet.
 fn harmless(cell: &Cell) -> String {
     let text = json::plain(cell);
     let begins = text

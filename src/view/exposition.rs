@@ -1,4 +1,5 @@
-//! Metrics in the text format that Prometheus reads: families with help and type, samples with labels.
+//! Metrics in the text format that Prometheus reads: families with help and type, samples with
+//! labels.
 
 use std::fmt::Write;
 
@@ -78,7 +79,8 @@ impl Exposition {
         }
     }
 
-    /// Adds a sample. Do not call this for a value that is unknown, so that the sample is missing instead of wrong.
+    /// Adds a sample. Do not call this for a value that is unknown, so that the sample is missing
+    /// instead of wrong.
     pub fn add(&mut self, family: &'static str, labels: Labels<'_>, value: f64) {
         let place = self.families.iter().position(|known| known.name == family);
         debug_assert!(place.is_some(), "no family is called {family}");

@@ -1,4 +1,5 @@
-//! Generates the documentation of the reports from their definitions, so that the two cannot differ.
+//! Generates the documentation of the reports from their definitions, so that the two cannot
+//! differ.
 
 use std::fmt::Write;
 

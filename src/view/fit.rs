@@ -43,8 +43,8 @@ pub fn total(widths: impl Iterator<Item = usize>) -> usize {
 
 /// Assigns each column a width, or `None` if it is dropped.
 ///
-/// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the leftmost. If the
-/// mandatory columns do not fit, the table overflows the terminal.
+/// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the
+/// leftmost. If the mandatory columns do not fit, the table overflows the terminal.
 pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
     let mut order: Vec<usize> = (0..requests.len()).collect();
     order.sort_by_key(|&at| {
@@ -103,7 +103,8 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted value.
+/// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted
+/// value.
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for next in text.split(' ') {
@@ -212,7 +213,8 @@ mod tests {
 
     #[test]
     fn a_command_stays_on_one_line() {
-        let text = "the rows wait for a person: `whizbang stream blocked 019e0000` says why, and Envelope`1 is no command";
+        let text = "the rows wait for a person: `whizbang stream blocked 019e0000` says why, and \
+                    Envelope`1 is no command";
         assert_eq!(
             wrap(text, 45),
             [

@@ -15,7 +15,8 @@ pub enum Shape {
     Record,
     /// Like `Record`, but a healthy row shows only a few columns.
     Report(&'static Brief),
-    /// One line per row, with the last column below it. This suits advice, which is long and must be copied intact.
+    /// One line per row, with the last column below it. This suits advice, which is long and must
+    /// be copied intact.
     Advice,
 }
 
@@ -39,7 +40,8 @@ impl Shape {
 
 /// A report whose rows are values of `R`.
 ///
-/// Scripts rely on it: a field may be added, but removing one or changing its meaning needs a new `version`.
+/// Scripts rely on it: a field may be added, but removing one or changing its meaning needs a new
+/// `version`.
 pub struct Kind<R: 'static> {
     /// The value of the JSON field `kind`.
     pub name: &'static str,
@@ -77,7 +79,8 @@ impl<R> Kind<R> {
     }
 }
 
-/// A kind of report without the type of its rows, so that writers and documentation treat all kinds alike.
+/// A kind of report without the type of its rows, so that writers and documentation treat all kinds
+/// alike.
 #[derive(Clone, Debug)]
 pub struct Outline {
     pub name: &'static str,

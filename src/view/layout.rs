@@ -59,7 +59,8 @@ impl Layout {
 
     /// Chooses the columns of a report.
     ///
-    /// This fails when `--columns` names an unknown one, so a command calls it before it does any work.
+    /// This fails when `--columns` names an unknown one, so a command calls it before it does any
+    /// work.
     pub fn shown<R>(&self, kind: &Kind<R>) -> Result<Shown> {
         self.choose(kind.outline())
     }
@@ -105,7 +106,8 @@ impl Layout {
     }
 }
 
-/// The columns of one report that the user gets to see. They decide what is fetched and which cells are worked out.
+/// The columns of one report that the user gets to see. They decide what is fetched and which cells
+/// are worked out.
 #[derive(Clone, Debug)]
 pub struct Shown {
     pub(super) outline: Outline,

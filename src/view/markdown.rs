@@ -1,4 +1,5 @@
-//! Reports as GitHub Flavored Markdown. Text from the database is escaped, so it can't add links, markup or mentions.
+//! Reports as GitHub Flavored Markdown. Text from the database is escaped, so it can't add links,
+//! markup or mentions.
 
 use super::cell::{Cell, Rows};
 use super::column::Column;
@@ -87,7 +88,8 @@ fn fence(content: &str, least: usize) -> String {
     "`".repeat(least.max(longest + 1))
 }
 
-/// A table of cells that are Markdown already. A heading that ends in `:` aligns its column to the right.
+/// A table of cells that are Markdown already. A heading that ends in `:` aligns its column to the
+/// right.
 pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<String>>) -> String {
     let line = |cells: Vec<String>| {
         format!(

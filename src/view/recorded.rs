@@ -1,4 +1,5 @@
-//! A report that is kept as cells, so that it can be merged with the same report of other databases.
+//! A report that is kept as cells, so that it can be merged with the same report of other
+//! databases.
 
 use std::cmp::Ordering;
 use std::io;
@@ -66,7 +67,8 @@ impl Recorded {
         }
     }
 
-    /// Merges the reports of several profiles. Pages become one page, in the order of the list and with one cursor.
+    /// Merges the reports of several profiles. Pages become one page, in the order of the list and
+    /// with one cursor.
     pub fn merge(mut outline: Outline, parts: Vec<(String, Self)>) -> Self {
         outline.columns.insert(0, Self::PROFILE);
         let mut merged = Self::new(outline);

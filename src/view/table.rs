@@ -18,7 +18,8 @@ use crate::domain::tools::duration;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 
-/// The line limit for text in a record, unless `--wide` is given. It is enough for a normal stack trace.
+/// The line limit for text in a record, unless `--wide` is given. It is enough for a normal stack
+/// trace.
 const TEXT_LINES: usize = 60;
 /// Width of a full bar, in terminal columns.
 const BAR: usize = 24;
@@ -172,8 +173,8 @@ fn list(
     draw(out, lanes, &Overflow::default(), &lanes_below, true, layout)
 }
 
-/// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell several numbers
-/// apart.
+/// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell
+/// several numbers apart.
 fn advice(
     out: &mut dyn Write,
     columns: &[Column],
@@ -257,7 +258,8 @@ fn lanes<'r>(
         .collect()
 }
 
-/// Drops and truncates columns as [`fit`] decides, and returns the names of those dropped. Pipes have no width limit.
+/// Drops and truncates columns as [`fit`] decides, and returns the names of those dropped. Pipes
+/// have no width limit.
 fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str> {
     let Some(terminal) = layout.width else {
         return Vec::new();
@@ -386,7 +388,8 @@ fn sentences(cell: &Cell, text: &str) -> Vec<String> {
     }
 }
 
-/// Whether a text is still useful when truncated. Single words stay intact so that they can be copied.
+/// Whether a text is still useful when truncated. Single words stay intact so that they can be
+/// copied.
 fn is_sentence(cell: &Cell, text: &str) -> bool {
     match cell {
         Cell::Text(_) => text.contains(' '),

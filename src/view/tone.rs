@@ -1,4 +1,5 @@
-//! Colours: red needs attention now, yellow soon, and dim needs none. The text always carries the same information.
+//! Colours: red needs attention now, yellow soon, and dim needs none. The text always carries the
+//! same information.
 
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Attribute, Color};
@@ -65,8 +66,8 @@ impl Tone {
         format!("{style}{text}{style:#}")
     }
 
-    /// Colours a table cell through its style, because escape codes in the text would break the table's width
-    /// calculation.
+    /// Colours a table cell through its style, because escape codes in the text would break the
+    /// table's width calculation.
     pub fn cell(self, text: String) -> comfy_table::Cell {
         let cell = comfy_table::Cell::new(text);
         match self {

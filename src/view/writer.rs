@@ -133,7 +133,8 @@ impl<'a> Writer<'a> {
         let version = self.shown.outline.version;
         write!(
             self.out,
-            "{{\n  \"kind\": {kind},\n  \"version\": {version},\n  \"generated_at\": {},\n  \"data\": [",
+            "{{\n  \"kind\": {kind},\n  \"version\": {version},\n  \"generated_at\": {},\n  \
+             \"data\": [",
             json!(generated_at)
         )
     }

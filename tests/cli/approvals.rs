@@ -235,7 +235,8 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         .expect_status(9);
     screens.add(&refused);
     let decide = format!(
-        "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved', '{{\"reason\": \"r\"}}')
+        "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved',
+           '{{\"reason\": \"r\"}}')
          FROM whizbang_operator.operations WHERE operation_id = '{id}'"
     );
     assert_eq!(
@@ -287,7 +288,8 @@ async fn no_operator_grant_bypasses_approval() {
         ),
         (
             format!(
-                "UPDATE whizbang_operator.operations SET state = 'running', done = 3, pending = 0 {of}"
+                "UPDATE whizbang_operator.operations \
+                 SET state = 'running', done = 3, pending = 0 {of}"
             ),
             "WB001",
         ),
@@ -321,19 +323,23 @@ async fn no_operator_grant_bypasses_approval() {
         ),
         (
             format!(
-                "INSERT INTO whizbang_operator.members (operation_id, ordinal, id) VALUES ('{id}', 9, gen_random_uuid())"
+                "INSERT INTO whizbang_operator.members (operation_id, ordinal, id) \
+                 VALUES ('{id}', 9, gen_random_uuid())"
             ),
             "42501",
         ),
         (
             format!(
-                "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result) VALUES ('{id}', 9, 'x', 'done')"
+                "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result) \
+                 VALUES ('{id}', 9, 'x', 'done')"
             ),
             "42501",
         ),
         (
             format!(
-                "UPDATE whizbang_operator.approvals SET decision = 'approved', plan_digest = 'x', database_role = 'x', reason = 'x', decided_at = now(), expires_at = 'infinity' {of}"
+                "UPDATE whizbang_operator.approvals \
+                 SET decision = 'approved', plan_digest = 'x', database_role = 'x', reason = 'x', \
+                 decided_at = now(), expires_at = 'infinity' {of}"
             ),
             "42501",
         ),
@@ -357,7 +363,8 @@ async fn no_operator_grant_bypasses_approval() {
         // Without a plan.
         (
             format!(
-                "{}; UPDATE whizbang_operator.operations SET state = 'settled', settled_at = now(), matched = 3, done = 3 WHERE action = 'hold' AND state = 'running'",
+                "{}; UPDATE whizbang_operator.operations SET state = 'settled', settled_at = \
+                 now(), matched = 3, done = 3 WHERE action = 'hold' AND state = 'running'",
                 begun("era", "'C'")
             ),
             "WB001",
@@ -379,7 +386,8 @@ fn begun(column: &str, value: &str) -> String {
     let era = if column == "era" { "" } else { "era, " };
     let letter = if column == "era" { "" } else { "'C', " };
     format!(
-        "INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user, host, reason, tool_version, {era}{column})
+        "INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user,
+           host, reason, tool_version, {era}{column})
          VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', 'r', '0', {letter}{value})"
     )
 }
@@ -420,7 +428,8 @@ async fn an_approval_covers_only_the_reviewed_plan() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let decide = format!(
-        "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', '{{\"reason\": \"r\"}}')"
+        "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', \
+         '{{\"reason\": \"r\"}}')"
     );
     assert_eq!(
         guarded.sql(&guarded.omar, &decide).await,
@@ -432,7 +441,11 @@ async fn an_approval_covers_only_the_reviewed_plan() {
     // Even with every trigger bypassed, the approval is for a different plan.
     guarded
         .db
-        .execute("SET session_replication_role = replica; UPDATE whizbang_operator.operations SET plan_digest = 'x' WHERE plan_digest IS NOT NULL")
+        .execute(
+            "SET session_replication_role = replica; \
+             UPDATE whizbang_operator.operations SET plan_digest = 'x' \
+             WHERE plan_digest IS NOT NULL",
+        )
         .await;
     guarded.apply(&id).expect_status(5);
     assert_eq!(guarded.held().await, 0);
@@ -613,7 +626,8 @@ async fn a_skipped_approval_is_recorded_permanently() {
         guarded
             .db
             .scalar::<i64>(
-                "SELECT count(*) FROM whizbang_operator.operations WHERE glass_broken_at IS NOT NULL",
+                "SELECT count(*) FROM whizbang_operator.operations \
+                 WHERE glass_broken_at IS NOT NULL",
             )
             .await
     };
@@ -625,7 +639,13 @@ async fn a_skipped_approval_is_recorded_permanently() {
         .expect_status(0);
     assert_eq!((guarded.held().await, broken().await), (3, 1));
     for action in ["unhold", "hold"] {
-        guarded.db.execute(&format!("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('{action}', 1) ON CONFLICT DO NOTHING")).await;
+        guarded
+            .db
+            .execute(&format!(
+                "INSERT INTO whizbang_operator.policy (action, over_items) \
+                 VALUES ('{action}', 1) ON CONFLICT DO NOTHING"
+            ))
+            .await;
         guarded
             .run(
                 &guarded.maria,
@@ -685,7 +705,11 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
     );
     guarded
         .db
-        .execute("SET session_replication_role = replica; UPDATE whizbang_operator.operations SET glass_broken_at = glass_broken_at - interval '1 day'")
+        .execute(
+            "SET session_replication_role = replica; \
+             UPDATE whizbang_operator.operations \
+             SET glass_broken_at = glass_broken_at - interval '1 day'",
+        )
         .await;
     check(0);
 }
@@ -797,8 +821,10 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     }
     let ids: Vec<String> = sqlx::query_scalar(
         "INSERT INTO whizbang_operator.findings
-            (finding_id, service, invariant, key, severity, repair, details, digest, first_seen_at, last_seen_at, checked_at, changed_at)
-         SELECT gen_random_uuid(), 'orders_svc', 'i', amount, 'critical', 'human', jsonb_build_object('amount', amount), 'd', now(), now(), now(), now()
+            (finding_id, service, invariant, key, severity, repair, details, digest, first_seen_at,
+              last_seen_at, checked_at, changed_at)
+         SELECT gen_random_uuid(), 'orders_svc', 'i', amount, 'critical', 'human',
+           jsonb_build_object('amount', amount), 'd', now(), now(), now(), now()
          FROM unnest(ARRAY['0', '12.50']) AS amount RETURNING finding_id::text",
     )
     .fetch_all(&mut guarded.db.connect().await)
@@ -827,8 +853,10 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,open");
     // Nor with the record of another operation that needed nobody.
     let forged = format!(
-        "UPDATE whizbang_operator.findings SET state = 'resolved', resolved_digest = digest, evidence = 'x',
-            operation_id = (SELECT operation_id FROM whizbang_operator.operations WHERE state = 'settled' LIMIT 1)
+        "UPDATE whizbang_operator.findings
+           SET state = 'resolved', resolved_digest = digest, evidence = 'x',
+            operation_id = (SELECT operation_id FROM whizbang_operator.operations
+              WHERE state = 'settled' LIMIT 1)
          WHERE finding_id = '{}'",
         ids[1]
     );
@@ -860,7 +888,10 @@ async fn an_import_continues_only_from_the_approved_file() {
         .stdout;
     guarded
         .db
-        .execute("TRUNCATE wh_dead_letters; INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('import', 2)")
+        .execute(
+            "TRUNCATE wh_dead_letters; INSERT INTO whizbang_operator.policy (action, over_items) \
+             VALUES ('import', 2)",
+        )
         .await;
     let run = |lines: &str, args: &[&str]| {
         Whizbang::new(&guarded.db)

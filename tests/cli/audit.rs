@@ -404,9 +404,12 @@ async fn a_changed_body_is_named() {
 
 #[tokio::test]
 async fn a_rehashed_record_is_exposed_by_the_next_one() {
-    let sql = "UPDATE audit SET body = replace(body, '\"reason\": \"broker was down\"', '\"reason\": \"routine\"') WHERE sequence = 3;
-        UPDATE operations SET reason = 'routine' WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 3);
-        UPDATE audit SET hash = sha256(previous_hash || convert_to(sequence || E'\\n' || body, 'UTF8')) WHERE sequence = 3";
+    let sql = "UPDATE audit SET body = replace(body, '\"reason\": \"broker was down\"',
+                 '\"reason\": \"routine\"') WHERE sequence = 3;
+               UPDATE operations SET reason = 'routine'
+                 WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 3);
+               UPDATE audit SET hash = sha256(previous_hash || convert_to(sequence || E'\\n' ||
+                 body, 'UTF8')) WHERE sequence = 3";
     tampered(sql, json!(4), "previous-hash").await;
 }
 
@@ -423,7 +426,8 @@ async fn a_cut_off_tail_is_named() {
 #[tokio::test]
 async fn a_cut_off_tail_with_its_head_moved_leaves_operations_without_record() {
     let sql = "DELETE FROM audit WHERE sequence = 5;
-        UPDATE audit_head SET sequence = 4, hash = (SELECT hash FROM audit WHERE sequence = 4)";
+               UPDATE audit_head SET sequence = 4, hash = (SELECT hash FROM audit
+                 WHERE sequence = 4)";
     tampered(sql, Value::Null, "unrecorded").await;
 }
 
@@ -440,28 +444,30 @@ async fn a_record_deleted_in_the_middle_is_named() {
 #[tokio::test]
 async fn a_record_added_behind_the_head_is_named() {
     let sql = "INSERT INTO audit SELECT 6, recorded_at, operation_id, body, hash,
-            sha256(hash || convert_to('6' || E'\\n' || body, 'UTF8')) FROM audit WHERE sequence = 5";
+               sha256(hash || convert_to('6' || E'\\n' || body, 'UTF8')) FROM audit
+                 WHERE sequence = 5";
     tampered(sql, json!(6), "head").await;
 }
 
 #[tokio::test]
 async fn a_changed_image_of_an_item_is_named() {
     let sql = "UPDATE items SET before = jsonb_set(before, '{recovery_status}', '4')
-        WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
+               WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
     tampered(sql, json!(2), "items").await;
 }
 
 #[tokio::test]
 async fn a_changed_operation_is_named_with_its_columns() {
     let sql = "UPDATE operations SET actor = 'somebody else', ticket = 'INC-1'
-        WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
+               WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 4)";
     let problem = tampered(sql, json!(4), "operation").await;
     assert!(problem.contains("actor, ticket"), "{problem}");
 }
 
 #[tokio::test]
 async fn a_deleted_operation_is_named() {
-    let sql = "DELETE FROM operations WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 1)";
+    let sql = "DELETE FROM operations WHERE operation_id = (SELECT operation_id FROM audit \
+               WHERE sequence = 1)";
     tampered(sql, json!(1), "operation-missing").await;
 }
 
@@ -478,7 +484,8 @@ async fn changed_columns_of_a_record_are_named() {
 #[tokio::test]
 async fn the_first_of_several_broken_records_is_named() {
     let sql = "UPDATE audit SET body = '{}' WHERE sequence = 4;
-        UPDATE items SET code = 'x' WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
+               UPDATE items SET code = 'x'
+                 WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 2)";
     tampered(sql, json!(2), "items").await;
 }
 
@@ -499,7 +506,8 @@ async fn even_the_owner_cannot_change_the_record() {
         "UPDATE whizbang_operator.operations SET reason = 'routine'",
         "DELETE FROM whizbang_operator.operations",
         "UPDATE whizbang_operator.items SET before = NULL",
-        "INSERT INTO whizbang_operator.items (operation_id, ordinal, named) SELECT operation_id, 9, 'x' FROM whizbang_operator.operations",
+        "INSERT INTO whizbang_operator.items (operation_id, ordinal, named) \
+         SELECT operation_id, 9, 'x' FROM whizbang_operator.operations",
         "TRUNCATE whizbang_operator.items",
     ] {
         let error = sqlx::raw_sql(sql)
@@ -522,7 +530,8 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     let (role, url) = db.create_role().await;
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA whizbang_operator TO {role};
-         GRANT SELECT, INSERT, UPDATE ON whizbang_operator.operations, whizbang_operator.items TO {role};
+         GRANT SELECT, INSERT, UPDATE
+           ON whizbang_operator.operations, whizbang_operator.items TO {role};
          GRANT EXECUTE ON FUNCTION whizbang_operator.append_audit TO {role};
          GRANT TEMPORARY ON DATABASE {} TO {role}",
         db.name()
@@ -532,8 +541,10 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
         .await
         .unwrap();
     let insert = "INSERT INTO whizbang_operator.operations
-        (operation_id, action, service, actor, os_user, host, database_role, reason, tool_version, era)
-        VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', $1, 'r', '0', 'C') RETURNING operation_id";
+                  (operation_id, action, service, actor, os_user, host, database_role, reason,
+                    tool_version, era)
+                  VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', $1, 'r', '0', 'C')
+                    RETURNING operation_id";
     let forged = sqlx::query_scalar::<_, Uuid>(insert)
         .bind("postgres")
         .fetch_one(&mut operator)
@@ -558,10 +569,13 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     );
 
     // A temporary table of the same name must not shadow the real one.
-    sqlx::raw_sql("CREATE TEMPORARY TABLE audit_head AS SELECT true AS only_row, 100::bigint AS sequence, ''::bytea AS hash")
-        .execute(&mut operator)
-        .await
-        .unwrap();
+    sqlx::raw_sql(
+        "CREATE TEMPORARY TABLE audit_head AS \
+         SELECT true AS only_row, 100::bigint AS sequence, ''::bytea AS hash",
+    )
+    .execute(&mut operator)
+    .await
+    .unwrap();
     let own: Uuid = sqlx::query_scalar(insert)
         .bind(&role)
         .fetch_one(&mut operator)
@@ -616,11 +630,12 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
         "DO $$ DECLARE v_id uuid; BEGIN FOR n IN 1..350 LOOP
-            INSERT INTO whizbang_operator.operations
-                (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
-            VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', 'r', '0', 'C') RETURNING operation_id INTO v_id;
-            PERFORM whizbang_operator.append_audit(v_id);
-        END LOOP; END $$",
+             INSERT INTO whizbang_operator.operations
+                 (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
+             VALUES (gen_random_uuid(), 'hold', 's', 'a', 'o', 'h', 'r', '0', 'C')
+               RETURNING operation_id INTO v_id;
+             PERFORM whizbang_operator.append_audit(v_id);
+         END LOOP; END $$",
     )
     .await;
     assert_eq!(verdict(&db)["records"], 350);
@@ -629,7 +644,8 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
         350
     );
     db.execute(
-        "SET session_replication_role = replica; UPDATE whizbang_operator.audit SET body = body || ' ' WHERE sequence = 301",
+        "SET session_replication_role = replica; \
+         UPDATE whizbang_operator.audit SET body = body || ' ' WHERE sequence = 301",
     )
     .await;
     assert_eq!(verdict(&db)["broken_record"], 301);
@@ -665,7 +681,8 @@ async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let (role, url) = db.create_role().await;
     db.execute(&format!(
-        "GRANT USAGE ON SCHEMA orders_svc TO {role}; GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
+        "GRANT USAGE ON SCHEMA orders_svc TO {role};
+           GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
          GRANT SELECT ON {}.wh_dead_letters TO {role}",
         db.era().dead_letter_schema()
     ))

@@ -1,4 +1,5 @@
-//! Every change verifies its result before committing, and rolls back if the database did something unplanned.
+//! Every change verifies its result before committing, and rolls back if the database did something
+//! unplanned.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -15,7 +16,8 @@ on_newer_eras!(an_unplanned_result_is_rolled_back);
 /// Runs a change with an interfering trigger, then without. Returns the operation id.
 async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str]) -> String {
     db.execute(&format!(
-        "CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN {meddling}; RETURN NEW; END';
+        "CREATE FUNCTION meddle() RETURNS trigger
+           LANGUAGE plpgsql AS 'BEGIN {meddling}; RETURN NEW; END';
          CREATE TRIGGER meddle BEFORE {on} FOR EACH ROW EXECUTE FUNCTION meddle()"
     ))
     .await;

@@ -1,4 +1,5 @@
-//! The service's canary campaigns: `dlq campaigns`, what is said of them elsewhere, and `dlq release-cohort`.
+//! The service's canary campaigns: `dlq campaigns`, what is said of them elsewhere, and
+//! `dlq release-cohort`.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -112,7 +113,8 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
     release(&["--dry-run"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
     release(&["--yes"]).expect_status(0);
-    let pending = "SELECT count(*) FROM orders_svc.wh_dead_letters WHERE recovery_status = 0 AND recovery_attempts = 0";
+    let pending = "SELECT count(*) FROM orders_svc.wh_dead_letters \
+                   WHERE recovery_status = 0 AND recovery_attempts = 0";
     assert_eq!(db.scalar::<i64>(pending).await, 3);
     run(&db, &["undo", "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);

@@ -1,4 +1,5 @@
-//! `check`: states, exit codes and output by the guidelines of the Monitoring Plugins, and acknowledgements.
+//! `check`: states, exit codes and output by the guidelines of the Monitoring Plugins, and
+//! acknowledgements.
 
 use std::collections::BTreeMap;
 
@@ -91,7 +92,8 @@ fn read(output: &Output) -> Answer {
     }
 }
 
-/// `'label'=value[UOM];[warn];[crit];[min];[max]`, separated by blanks; quotes in a label are doubled.
+/// `'label'=value[UOM];[warn];[crit];[min];[max]`, separated by blanks; quotes in a label are
+/// doubled.
 fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
     let mut found = BTreeMap::new();
     while !text.is_empty() {
@@ -273,7 +275,8 @@ async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
 async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
-    // Undecided: one is pending and one held by the service; an operator holds one, two are finished.
+    // Undecided: one is pending and one held by the service; an operator holds one, two are
+    // finished.
     for letter in [
         DeadLetter::outbox().at("-2h"),
         DeadLetter::inbox().status(2).at("-1m"),
@@ -433,7 +436,8 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     }
     assert!(answer.long("instances").starts_with("instances OK: "));
     db.execute(
-        "ALTER TABLE wh_outbox RENAME COLUMN was_attempts TO attempts; DROP SCHEMA whizbang_operator CASCADE",
+        "ALTER TABLE wh_outbox RENAME COLUMN was_attempts TO attempts; \
+         DROP SCHEMA whizbang_operator CASCADE",
     )
     .await;
     let answer = ask(&db, &[]);
@@ -489,7 +493,8 @@ async fn open_findings_count_by_severity() {
     let db = TestDatabase::new(Era::C).await;
     let invariants = |severity: &str| {
         format!(
-            "[[invariant]]\nname = \"one\"\nseverity = \"{severity}\"\nquery = \"SELECT key FROM public.wrong\"\n"
+            "[[invariant]]\nname = \"one\"\nseverity = \"{severity}\"\n\
+             query = \"SELECT key FROM public.wrong\"\n"
         )
     };
     let run = |config: &str, args: &[&str]| {
@@ -579,17 +584,22 @@ async fn a_statement_that_takes_too_long_is_unknown() {
     db.insert(Row::live_instance()).await;
     // Each row of it takes a second.
     db.execute(
-        "CREATE FUNCTION slow() RETURNS boolean LANGUAGE sql VOLATILE AS 'SELECT pg_sleep(1) IS NOT NULL';
+        "CREATE FUNCTION slow() RETURNS boolean
+           LANGUAGE sql VOLATILE AS 'SELECT pg_sleep(1) IS NOT NULL';
          ALTER TABLE wh_dead_letters RENAME TO real_dead_letters;
          CREATE VIEW wh_dead_letters AS SELECT * FROM real_dead_letters WHERE orders_svc.slow()",
     )
     .await;
     db.execute(
-        "INSERT INTO real_dead_letters SELECT (jsonb_populate_record(NULL::real_dead_letters, jsonb_build_object(
-             'dead_letter_id', gen_random_uuid(), 'source_table', 'wh_outbox', 'source_id', gen_random_uuid(),
-             'message_type', 't', 'envelope', '{}'::jsonb, 'metadata', '{}'::jsonb, 'failure_reason', 99,
-             'attempts_when_dlq', 1, 'dead_lettered_at', now(), 'recovery_status', 0, 'recovery_attempts', 0,
-             'generation', 'g', 'retried_on_generations', '[]'::jsonb, 'operator_disposition', 0))).*",
+        "INSERT INTO real_dead_letters
+           SELECT (jsonb_populate_record(NULL::real_dead_letters, jsonb_build_object(
+         'dead_letter_id', gen_random_uuid(), 'source_table', 'wh_outbox', 'source_id',
+           gen_random_uuid(),
+         'message_type', 't', 'envelope', '{}'::jsonb, 'metadata', '{}'::jsonb, 'failure_reason',
+           99,
+         'attempts_when_dlq', 1, 'dead_lettered_at', now(), 'recovery_status', 0,
+           'recovery_attempts', 0,
+         'generation', 'g', 'retried_on_generations', '[]'::jsonb, 'operator_disposition', 0))).*",
     )
     .await;
     let answer = ask(
@@ -663,7 +673,8 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
-    // The check alerts when things get worse, and goes silent when they return to the acknowledged level.
+    // The check alerts when things get worse, and goes silent when they return to the acknowledged
+    // level.
     assert_eq!(
         ask(&db, &["poison", "-c", "0"]).status,
         2,
@@ -710,7 +721,8 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     };
     let earlier = |table: &str| {
         format!(
-            "UPDATE {table} SET scheduled_for = scheduled_for - interval '2 hours' WHERE scheduled_for < 'infinity';"
+            "UPDATE {table} SET scheduled_for = scheduled_for - interval '2 hours' \
+             WHERE scheduled_for < 'infinity';"
         )
     };
     db.execute(&format!(
@@ -750,8 +762,10 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
         .run()
         .expect_status(0);
     db.execute(
-        "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator; SET search_path = whizbang_operator;
-         DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC LIMIT 1);
+        "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator;
+           SET search_path = whizbang_operator;
+         DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC
+           LIMIT 1);
          BEGIN FOR i IN 1..300 LOOP PERFORM append_audit(id); END LOOP; END $$",
     )
     .await;
@@ -781,9 +795,12 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
             .run()
             .expect_status(0);
         db.execute(&format!(
-            "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator; SET search_path = whizbang_operator;
-             DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC LIMIT 1);
-             BEGIN WHILE (SELECT sequence FROM audit_head) < {last} LOOP PERFORM append_audit(id); END LOOP; END $$;
+            "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator;
+               SET search_path = whizbang_operator;
+             DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC
+               LIMIT 1);
+             BEGIN WHILE (SELECT sequence FROM audit_head) < {last} LOOP PERFORM append_audit(id);
+               END LOOP; END $$;
              RESET SESSION AUTHORIZATION; SET session_replication_role = replica; {tampering}"
         ))
         .await;
@@ -835,8 +852,8 @@ async fn several_services_answer_together() {
     );
 }
 
-/// Round trips are slow far from the database. A check declares its queries in `ahead` separately from running them,
-/// and any mismatch costs an extra trip.
+/// Round trips are slow far from the database. A check declares its queries in `ahead` separately
+/// from running them, and any mismatch costs an extra trip.
 async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     healthy(&db).await;
     let trips = |check: &str| {

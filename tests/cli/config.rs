@@ -102,7 +102,8 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();
-    let typo = "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\nshema = \"x\"\n";
+    let typo = "[redact]\nkeys = [\"iban\"]\n[profile.live]\nurl = \"postgresql://db.example/x\"\n\
+                shema = \"x\"\n";
     let run =
         |program: Whizbang, args: &[&str]| program.config(typo).args(args.iter().copied()).run();
     let named = || Whizbang::new(&db);

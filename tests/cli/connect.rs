@@ -1,4 +1,5 @@
-//! `whizbang connect`, and the profile settings for teams: `url_from`, `password_command` and `trace_url`.
+//! `whizbang connect`, and the profile settings for teams: `url_from`, `password_command` and
+//! `trace_url`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,7 +39,8 @@ fn write(path: &Path, text: &str) {
 /// A solution with one service, whose real connection string is in its user secrets.
 fn solution(db: &TestDatabase, home: &Path) -> PathBuf {
     let project = home.join("shop/src/Orders");
-    let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \"Host=db.invalid;Database=orders\", \"cache\": \"localhost:6379\", }, }";
+    let settings = "\u{feff}{ // checked in\n \"ConnectionStrings\": { \"orders-db\": \
+                    \"Host=db.invalid;Database=orders\", \"cache\": \"localhost:6379\", }, }";
     write(&project.join("appsettings.json"), settings);
     write(&project.join("bin/Debug/appsettings.json"), settings);
     write(
@@ -215,7 +217,8 @@ async fn the_search_path_chooses_among_several_services() {
 
 fn profile(db: &TestDatabase, password_command: &str) -> String {
     format!(
-        "default_profile = 'p'\n[profile.p]\nurl = '{};Password=stale'\npassword_command = '{password_command}'",
+        "default_profile = 'p'\n[profile.p]\nurl = '{};Password=stale'\n\
+         password_command = '{password_command}'",
         npgsql(db).0
     )
 }
@@ -293,7 +296,8 @@ async fn a_message_links_to_its_trace() {
         .to_string();
     let untraced = db.insert(DeadLetter::outbox()).await.to_string();
     let config = format!(
-        "default_profile = 'p'\n[profile.p]\nurl = '{}'\ntrace_url = 'https://traces.example/{{trace_id}}?c={{correlation_id}}'",
+        "default_profile = 'p'\n[profile.p]\nurl = '{}'\n\
+         trace_url = 'https://traces.example/{{trace_id}}?c={{correlation_id}}'",
         db.url()
     );
     let run = |args: &[&str]| {

@@ -1,4 +1,5 @@
-//! Finding the server and securing the connection, tested with real certificates, a standby and a redirected host name.
+//! Finding the server and securing the connection, tested with real certificates, a standby and a
+//! redirected host name.
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};

@@ -135,13 +135,15 @@ async fn the_incident_is_realistic() {
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
 
-    let work =
-        "SELECT count(*) FROM (SELECT stream_id FROM wh_outbox UNION ALL SELECT stream_id FROM wh_inbox
+    let work = "SELECT count(*) FROM (SELECT stream_id FROM wh_outbox UNION ALL SELECT stream_id
+                  FROM wh_inbox
                 UNION ALL SELECT stream_id FROM wh_perspective_events) AS w";
     let messages = number(db, work).await;
     assert!((4800..5200).contains(&messages), "{messages} messages");
-    let streams = "SELECT count(*) FROM (SELECT stream_id FROM wh_outbox UNION SELECT stream_id FROM wh_inbox
-                   UNION SELECT stream_id FROM wh_perspective_events UNION SELECT stream_id FROM wh_dead_letters) AS s";
+    let streams = "SELECT count(*)
+                     FROM (SELECT stream_id FROM wh_outbox UNION SELECT stream_id FROM wh_inbox
+                   UNION SELECT stream_id FROM wh_perspective_events UNION SELECT stream_id
+                     FROM wh_dead_letters) AS s";
     let streams = number(db, streams).await;
     assert!((200..=220).contains(&streams), "{streams} streams");
     assert_eq!(number(db, "SELECT count(*) FROM wh_dead_letters").await, 47);
@@ -156,7 +158,9 @@ async fn the_incident_is_realistic() {
     );
 
     // Ids are in the order of time, as those of the service are.
-    let disorder = "SELECT count(*) FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY dead_letter_id) AS earlier
+    let disorder = "SELECT count(*)
+                      FROM (SELECT dead_lettered_at < lag(dead_lettered_at) OVER (ORDER BY
+                      dead_letter_id) AS earlier
                     FROM wh_dead_letters) AS d WHERE earlier";
     assert_eq!(number(db, disorder).await, 0);
     for (what, sql) in [
@@ -209,9 +213,11 @@ async fn the_incident_is_realistic() {
                   WHERE arrival_position IS NULL OR s.status IS NULL";
     assert_eq!(number(db, halves).await, 0);
     let other = "SELECT count(*) FROM (
-        SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
-        UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters WHERE source_table <> 'wh_perspective_events') AS m (envelope)
-        WHERE NOT envelope ?& '{id,p,h,sid,sseq,pri}' OR NOT envelope #> '{h,0}' ?& '{ts,to,st}'";
+                 SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
+                 UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters
+                   WHERE source_table <> 'wh_perspective_events') AS m (envelope)
+                 WHERE NOT envelope ?& '{id,p,h,sid,sseq,pri}'
+                   OR NOT envelope #> '{h,0}' ?& '{ts,to,st}'";
     assert_eq!(number(db, other).await, 0);
 }
 
@@ -272,21 +278,24 @@ struct Blocked {
     free: &'static str,
 }
 
-const OUTBOX_FOLLOWERS: &str =
-    "SELECT f.message_id FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
-    WHERE h.message_id = $1 AND f.created_at > h.created_at AND f.processed_at IS NULL";
+const OUTBOX_FOLLOWERS: &str = "SELECT f.message_id
+                                  FROM wh_outbox AS h JOIN wh_outbox AS f USING (stream_id)
+                                WHERE h.message_id = $1 AND f.created_at > h.created_at
+                                  AND f.processed_at IS NULL";
 const FREE_OUTBOX: &str = "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = $1";
 const BLOCKED: [Blocked; 4] = [
     Blocked {
         cause: "retrying",
-        head: "SELECT message_id FROM wh_outbox WHERE status & 32768 <> 0 AND scheduled_for > now() AND scheduled_for <> 'infinity'
+        head: "SELECT message_id FROM wh_outbox
+                 WHERE status & 32768 <> 0 AND scheduled_for > now() AND scheduled_for <> 'infinity'
                ORDER BY attempts DESC LIMIT 1",
         followers: OUTBOX_FOLLOWERS,
         free: FREE_OUTBOX,
     },
     Blocked {
         cause: "parked by an operator",
-        head: "SELECT o.message_id FROM wh_outbox AS o JOIN whizbang_operator.items AS i USING (message_id)
+        head: "SELECT o.message_id
+                 FROM wh_outbox AS o JOIN whizbang_operator.items AS i USING (message_id)
                JOIN whizbang_operator.operations AS p USING (operation_id)
                WHERE p.action = 'park' AND i.result = 'done' AND o.scheduled_for = 'infinity'",
         followers: OUTBOX_FOLLOWERS,
@@ -294,21 +303,26 @@ const BLOCKED: [Blocked; 4] = [
     },
     Blocked {
         cause: "at-most-once occurrence",
-        head: "SELECT o.message_id FROM wh_outbox AS o JOIN wh_schedule_runs AS r ON r.occurrence_id = o.message_id
+        head: "SELECT o.message_id
+                 FROM wh_outbox AS o JOIN wh_schedule_runs AS r ON r.occurrence_id = o.message_id
                JOIN wh_schedules AS s ON s.schedule_id = r.schedule_id
-               WHERE r.status = 1 AND s.delivery_guarantee = 1 AND o.metadata ->> 'deliveryGuarantee' = '1'
+               WHERE r.status = 1 AND s.delivery_guarantee = 1
+                 AND o.metadata ->> 'deliveryGuarantee' = '1'
                  AND o.scheduled_for = 'infinity'",
         followers: OUTBOX_FOLLOWERS,
         free: FREE_OUTBOX,
     },
     Blocked {
         cause: "projection leased by a vanished instance",
-        head: "SELECT event_work_id FROM wh_perspective_events AS w WHERE lease_expiry > now() + interval '30 minutes'
-               AND NOT EXISTS (SELECT FROM wh_service_instances AS i WHERE i.instance_id = w.instance_id)",
+        head: "SELECT event_work_id FROM wh_perspective_events AS w
+                 WHERE lease_expiry > now() + interval '30 minutes'
+               AND NOT EXISTS (SELECT FROM wh_service_instances AS i
+                 WHERE i.instance_id = w.instance_id)",
         followers: "SELECT f.event_work_id FROM wh_perspective_events AS h
                     JOIN wh_perspective_events AS f USING (stream_id, perspective_name)
                     WHERE h.event_work_id = $1 AND f.event_id > h.event_id",
-        free: "UPDATE wh_perspective_events SET lease_expiry = now() - interval '1 second' WHERE event_work_id = $1",
+        free: "UPDATE wh_perspective_events SET lease_expiry = now() - interval '1 second' \
+               WHERE event_work_id = $1",
     },
 ];
 
@@ -327,12 +341,20 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
     let mut claimed = Vec::new();
     for (rank, instance) in (0i32..).zip(instances) {
         for claim in [
-            "SELECT message_id FROM claim_orphaned_outbox($1, $2, 2, now() + interval '5 minutes', now(), 10000, now() - interval '30 seconds',
-                                                             p_run_length => 1000)",
-            "SELECT message_id FROM claim_orphaned_inbox($1, $2, 2, now() + interval '5 minutes', now(), 10000, now() - interval '30 seconds')",
-            "SELECT event_work_id FROM claim_orphaned_perspective_events($1, now() + interval '5 minutes', now(), 500, $2, 2)",
+            "SELECT message_id FROM claim_orphaned_outbox($1, $2, 2, now() + interval '5 minutes',
+               now(), 10000, now() - interval '30 seconds',
+             p_run_length => 1000)",
+            "SELECT message_id FROM claim_orphaned_inbox($1, $2, 2, now() + interval '5 minutes', \
+             now(), 10000, now() - interval '30 seconds')",
+            "SELECT event_work_id FROM claim_orphaned_perspective_events($1, \
+             now() + interval '5 minutes', now(), 500, $2, 2)",
         ] {
-            let rows = sqlx::query(claim).bind(instance).bind(rank).fetch_all(&mut *db).await.unwrap();
+            let rows = sqlx::query(claim)
+                .bind(instance)
+                .bind(rank)
+                .fetch_all(&mut *db)
+                .await
+                .unwrap();
             claimed.extend(rows.iter().map(|row| row.get::<Uuid, _>(0)));
         }
     }
@@ -472,11 +494,13 @@ fn every_step_of_the_tour_succeeds() {
 const FAILURES: [(&str, &str); 9] = [
     (
         "a transient error",
-        "wh_outbox AS m ON m.stream_id = c.checkout_id AND m.attempts BETWEEN 1 AND 9 AND m.scheduled_for > now()",
+        "wh_outbox AS m ON m.stream_id = c.checkout_id AND m.attempts BETWEEN 1 AND 9 AND \
+         m.scheduled_for > now()",
     ),
     (
         "a business reject",
-        "checkout_steps AS s ON s.checkout_id = c.checkout_id AND s.step = 'PAID' AND NOT s.done AND state = 'FAILED'",
+        "checkout_steps AS s ON s.checkout_id = c.checkout_id AND s.step = 'PAID' AND NOT s.done \
+         AND state = 'FAILED'",
     ),
     ("a poison payload", "wh_dead_letters AS d ON d.stream_id = c.checkout_id AND d.failure_reason = 3"),
     (
@@ -497,7 +521,8 @@ const FAILURES: [(&str, &str); 9] = [
     ("two drivers", "wh_inbox_state AS m ON m.stream_id = c.checkout_id AND m.failure_reason = 7"),
     (
         "a zombie",
-        "wh_event_store AS e ON e.stream_id = c.checkout_id AND state = 'RESERVING' AND updated_at < now() - interval '1 hour'",
+        "wh_event_store AS e ON e.stream_id = c.checkout_id AND state = 'RESERVING' AND updated_at \
+         < now() - interval '1 hour'",
     ),
 ];
 
@@ -653,7 +678,8 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
 fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
-    let replay = "--profile demo replay --failure-reason transport-exception --newer-than 1h --canary 2 --reason back --yes";
+    let replay = "--profile demo replay --failure-reason transport-exception --newer-than 1h \
+                  --canary 2 --reason back --yes";
     let mut replay = demo.command(&replay.split(' ').collect::<Vec<_>>()).spawn();
     let mut retried = 0;
     let mut work = |limit: &[&str]| {
@@ -683,8 +709,8 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     );
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
-    let newest =
-        "SELECT dead_letter_id FROM wh_dead_letters WHERE source_table = 'wh_outbox' AND failure_reason = 2
+    let newest = "SELECT dead_letter_id FROM wh_dead_letters
+                    WHERE source_table = 'wh_outbox' AND failure_reason = 2
                   ORDER BY dead_letter_id DESC LIMIT 1";
     let letter: Uuid = sqlx::query_scalar(newest)
         .fetch_one(&mut *db)
@@ -701,7 +727,8 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     ];
     demo.run(&words).expect_status(0);
     let settled = format!(
-        "SELECT count(*) FROM wh_dead_letters WHERE dead_letter_id = '{letter}' AND recovery_status = 3"
+        "SELECT count(*) FROM wh_dead_letters \
+         WHERE dead_letter_id = '{letter}' AND recovery_status = 3"
     );
     let mut replayed = 0;
     while number(db, &settled).await == 0 {
@@ -714,7 +741,8 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     }
     // The service's own recovery may have brought others back.
     assert!(replayed >= 1);
-    let held = "SELECT count(*) FROM wh_outbox WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
+    let held = "SELECT count(*) FROM wh_outbox \
+                WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
     assert_eq!(number(db, held).await, 0);
 }
 

@@ -69,7 +69,8 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
 
 async fn state(db: &TestDatabase, id: Uuid) -> (i32, i32) {
     sqlx::query_as(
-        "SELECT recovery_status, operator_disposition FROM wh_dead_letters WHERE dead_letter_id = $1",
+        "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
+         WHERE dead_letter_id = $1",
     )
     .bind(id)
     .fetch_one(&mut db.connect().await)
@@ -127,7 +128,8 @@ async fn a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest(db: Te
 
 async fn is_due(db: &TestDatabase, id: Uuid) -> bool {
     db.scalar(&format!(
-        "SELECT EXISTS (SELECT FROM fetch_dead_letters_due(now(), 100) AS d WHERE d.dead_letter_id = '{id}')"
+        "SELECT EXISTS (SELECT FROM fetch_dead_letters_due(now(), 100) AS d \
+         WHERE d.dead_letter_id = '{id}')"
     ))
     .await
 }
@@ -148,7 +150,8 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
         assert!(!is_due(&db, id).await);
         let notes: String = db
             .scalar(&format!(
-                "SELECT operator_actor || '|' || operator_notes FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
+                "SELECT operator_actor || '|' || operator_notes FROM wh_dead_letters \
+                 WHERE dead_letter_id = '{id}'"
             ))
             .await;
         assert!(
@@ -229,7 +232,8 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
             run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
             run(&db, &["give-up", &id.to_string()]).expect_status(0);
             db.execute(&format!(
-                "UPDATE wh_dead_letters SET operator_disposition = {} WHERE dead_letter_id = '{id}'",
+                "UPDATE wh_dead_letters SET operator_disposition = {} \
+                 WHERE dead_letter_id = '{id}'",
                 before.1
             ))
             .await;
@@ -508,7 +512,11 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(records(&db).await, 1);
     let recorded: String = db
-        .scalar("SELECT o.state || ' ' || i.result || ' ' || i.code FROM whizbang_operator.operations AS o JOIN whizbang_operator.items AS i USING (operation_id)")
+        .scalar(
+            "SELECT o.state || ' ' || i.result || ' ' || i.code \
+             FROM whizbang_operator.operations AS o JOIN whizbang_operator.items AS i \
+             USING (operation_id)",
+        )
         .await;
     assert_eq!(recorded, "refused skipped given-up");
 }
@@ -555,7 +563,8 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let first = start();
     let second = start();
     let running = [first.spawn(), second.spawn()];
-    let waiting = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
+    let waiting = "SELECT count(*) FROM pg_stat_activity \
+                   WHERE datname = current_database() AND wait_event_type = 'Lock'";
     while db.scalar::<i64>(waiting).await < 2 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
@@ -580,7 +589,8 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
          GRANT ALL ON ALL TABLES IN SCHEMA orders_svc TO {role};
          GRANT ALL ON {dead_letters}.wh_dead_letters TO {role};
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA orders_svc, public TO {role};
-         GRANT SELECT, INSERT, UPDATE ON whizbang_operator.operations, whizbang_operator.items TO {role}"
+         GRANT SELECT, INSERT, UPDATE
+           ON whizbang_operator.operations, whizbang_operator.items TO {role}"
     ))
     .await;
     let before = db.checksum_wh_tables().await;
@@ -649,7 +659,8 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
             &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"],
         )
         .expect_status(3);
-        let pending = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters WHERE recovery_status = 0";
+        let pending = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters \
+                       WHERE recovery_status = 0";
         assert_eq!(db.scalar::<String>(pending).await, ids[2]);
     }
 }
@@ -719,7 +730,8 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     db.execute(
         "DELETE FROM wh_dead_letters;
          INSERT INTO wh_dead_letters
-         SELECT r.* FROM whizbang_operator.items AS i, jsonb_populate_record(NULL::wh_dead_letters, i.before) AS r",
+         SELECT r.* FROM whizbang_operator.items AS i, jsonb_populate_record(NULL::wh_dead_letters,
+           i.before) AS r",
     )
     .await;
     assert_eq!(db.scalar::<Value>(row).await, before);
@@ -741,7 +753,8 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
     }
     let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"][0]["warnings"], json!([]));
-    // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after all.
+    // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after
+    // all.
     for status in [2, 1] {
         if status == 1 && db.era() >= Era::E {
             continue; // There the service itself holds such a one when the message dies again.
@@ -846,7 +859,8 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     add_billing_service(&db).await;
     let mover = Uuid::now_v7();
     db.execute(&format!(
-        "INSERT INTO billing_svc.wh_service_instances (instance_id, service_name, host_name, process_id, started_at, last_heartbeat_at)
+        "INSERT INTO billing_svc.wh_service_instances (instance_id, service_name, host_name,
+           process_id, started_at, last_heartbeat_at)
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;

@@ -85,7 +85,8 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
     for body in bodies {
         let id = db.insert(DeadLetter::outbox()).await;
         db.execute(&format!(
-            "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data}}', '{body}') WHERE dead_letter_id = '{id}'"
+            "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data}}', '{body}') \
+             WHERE dead_letter_id = '{id}'"
         ))
         .await;
         ids.push(id);
@@ -94,7 +95,8 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
     screens.add(&output);
     diff(&db, &ids, &["--fail-if-empty"]).expect_status(4);
     db.execute(&format!(
-        "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data,b}}', '{long}1') WHERE dead_letter_id = '{}'",
+        "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data,b}}', '{long}1') \
+         WHERE dead_letter_id = '{}'",
         ids[1]
     ))
     .await;

@@ -38,7 +38,8 @@ async fn expected(db: &TestDatabase) -> String {
         .execute(&mut connection)
         .await
         .unwrap();
-    let lines = "SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) FROM wh_dead_letters AS d";
+    let lines = "SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) \
+                 FROM wh_dead_letters AS d";
     sqlx::query_scalar::<_, Option<String>>(lines)
         .fetch_one(&mut connection)
         .await
@@ -58,7 +59,8 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
         .insert(DeadLetter::inbox().column("retried_on_generations", json!(["1.0", "a,\"b\""])))
         .await;
     db.execute(&format!(
-        "UPDATE wh_dead_letters SET envelope = '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": \"\\u00e9\"}}}}'
+        "UPDATE wh_dead_letters SET envelope =
+           '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": \"\\u00e9\"}}}}'
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
@@ -97,7 +99,7 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
     let columns: Vec<String> = db
         .scalar(
             "SELECT array_agg(attname::text ORDER BY attnum) FROM pg_attribute
-              WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0 AND NOT attisdropped",
+             WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0 AND NOT attisdropped",
         )
         .await;
     assert_eq!(heading, columns.join(","));
@@ -169,13 +171,17 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     // More rows than fit on the first page, then rows so large that few fit on a page.
     db.execute(
-        "INSERT INTO wh_dead_letters SELECT (jsonb_populate_record(NULL::wh_dead_letters, to_jsonb(d) || jsonb_build_object('dead_letter_id', gen_random_uuid()))).*
+        "INSERT INTO wh_dead_letters
+           SELECT (jsonb_populate_record(NULL::wh_dead_letters,
+           to_jsonb(d) || jsonb_build_object('dead_letter_id', gen_random_uuid()))).*
          FROM wh_dead_letters AS d CROSS JOIN generate_series(1, 2500)",
     )
     .await;
     db.execute(
-        "INSERT INTO wh_dead_letters SELECT (jsonb_populate_record(NULL::wh_dead_letters, to_jsonb(d) || jsonb_build_object(
-             'dead_letter_id', ('ffffffff-ffff-ffff-ffff-' || lpad(n::text, 12, '0'))::uuid, 'error_text', repeat('x', 3000000)))).*
+        "INSERT INTO wh_dead_letters
+           SELECT (jsonb_populate_record(NULL::wh_dead_letters, to_jsonb(d) || jsonb_build_object(
+             'dead_letter_id', ('ffffffff-ffff-ffff-ffff-' || lpad(n::text, 12, '0'))::uuid,
+               'error_text', repeat('x', 3000000)))).*
          FROM (SELECT * FROM wh_dead_letters LIMIT 1) AS d CROSS JOIN generate_series(1, 7) AS n",
     )
     .await;
@@ -233,8 +239,11 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     let running = std::thread::spawn(move || program.run_into(&path));
     // Opened, and not read from: the pipe is full long before the page is written.
     let reader = fs::File::open(&pipe).unwrap();
-    let sessions = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none') FROM pg_stat_activity
-                     WHERE application_name = 'whizbang-cli' AND datname = current_database() OR state LIKE '%transaction%' AND datname = current_database() AND pid <> pg_backend_pid()";
+    let sessions = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none')
+                      FROM pg_stat_activity
+                    WHERE application_name = 'whizbang-cli' AND datname = current_database()
+                      OR state LIKE '%transaction%' AND datname = current_database()
+                      AND pid <> pg_backend_pid()";
     let mut seen = String::new();
     for _ in 0..100 {
         std::thread::sleep(std::time::Duration::from_millis(20));

@@ -39,7 +39,8 @@ fn groups(db: &TestDatabase, args: &[&str]) -> Vec<Value> {
 
 fn timeout(order: u32) -> String {
     format!(
-        "System.TimeoutException: order {order} took longer than {}s\n   at Shop.Orders.Publisher.Send() in /src/Publisher.cs:line {order}",
+        "System.TimeoutException: order {order} took longer than {}s\n   at \
+         Shop.Orders.Publisher.Send() in /src/Publisher.cs:line {order}",
         order % 60
     )
 }
@@ -199,7 +200,8 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     db.insert(letter(fresh, "2.0", "-1h")).await;
     // An instance of the build before may still run, and die last.
     db.insert(letter(known, "1.0", "-1m")).await;
-    // Filtering must not make an error look new. The newest generation may have no matching dead letters.
+    // Filtering must not make an error look new. The newest generation may have no matching dead
+    // letters.
     for filter in [
         &[][..],
         &["--status", "pending"],

@@ -1,4 +1,5 @@
-//! `dlq import`: exported rows come back exactly, held, only once, and without overwriting anything.
+//! `dlq import`: exported rows come back exactly, held, only once, and without overwriting
+//! anything.
 
 use std::time::Duration;
 
@@ -110,7 +111,8 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
         )
         .await;
     db.execute(&format!(
-        "UPDATE wh_dead_letters SET envelope = '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": null}}}}'
+        "UPDATE wh_dead_letters SET envelope =
+           '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": null}}}}'
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
@@ -155,8 +157,9 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
         .await;
     let state = |id: Uuid| {
         format!(
-            "SELECT recovery_status || '/' || operator_disposition || '/' || coalesce(operator_notes, '')
-               FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
+            "SELECT recovery_status || '/' || operator_disposition || '/' ||
+               coalesce(operator_notes, '')
+             FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
         )
     };
     let held: String = db.scalar(&state(ids[0])).await;

@@ -92,7 +92,10 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
                 .reason(8)
                 .status(2)
                 .generation("9.9.9+abc")
-                .error("Npgsql.NpgsqlException: 100% of the_pool is used\n   at Shop.Billing.Store.Open()")
+                .error(
+                    "Npgsql.NpgsqlException: 100% of the_pool is used\n   at \
+                     Shop.Billing.Store.Open()",
+                )
                 .body(json!({"customer": {"id": 42, "name": "Ann"}}))
                 .metadata(json!({"tenant": "acme"}))
                 .at("-3h"),
@@ -207,7 +210,8 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     }
     if db.era() != Era::B {
         db.execute(&format!(
-            "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id IN ('{}', '{}') RETURNING *)
+            "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id IN ('{}', '{}')
+               RETURNING *)
              INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM moved",
             all[0], all[2]
         ))
@@ -378,8 +382,11 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
         letters.insert(0, db.insert(row).await);
     }
     db.execute(&format!(
-        "UPDATE wh_dead_letters SET envelope = '{{\"event_data\": \"{{\\\"n\\\": {forty}}}\", \"n\": {forty}}}' WHERE dead_letter_id = '{id}';
-         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y', 5000000)) WHERE dead_letter_id = '{huge}'"
+        "UPDATE wh_dead_letters SET envelope =
+           '{{\"event_data\": \"{{\\\"n\\\": {forty}}}\", \"n\": {forty}}}'
+           WHERE dead_letter_id = '{id}';
+         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y',
+           5000000)) WHERE dead_letter_id = '{huge}'"
     ))
     .await;
     // The first one has the latest time, and the second the earliest.
@@ -554,7 +561,8 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
         let billing = number % 2 == 1;
         if billing && !shared {
             db.execute(&format!(
-                "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id = '{id}' RETURNING *)
+                "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id = '{id}'
+                   RETURNING *)
                  INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM moved"
             ))
             .await;

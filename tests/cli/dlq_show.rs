@@ -140,7 +140,8 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
         .to_string();
     db.execute(
         "UPDATE wh_dead_letters
-            SET envelope = jsonb_set(envelope, '{event_data,total}', '1.500000000000000000000000000000000000000')",
+         SET envelope = jsonb_set(envelope, '{event_data,total}',
+           '1.500000000000000000000000000000000000000')",
     )
     .await;
     let show = |flag: &str| {
@@ -232,7 +233,8 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
     );
     let (role, url) = db.create_role().await;
     db.execute(&format!(
-        "GRANT USAGE ON SCHEMA orders_svc TO {role}; GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
+        "GRANT USAGE ON SCHEMA orders_svc TO {role};
+           GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
          GRANT SELECT ON {source} TO {role}; REVOKE ALL ON {copy}.wh_dead_letters FROM PUBLIC"
     ))
     .await;

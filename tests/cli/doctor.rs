@@ -119,7 +119,8 @@ async fn a_missing_operator_schema_names_migrate_run(db: TestDatabase) {
 
 async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestDatabase) {
     db.execute(&format!(
-        "CREATE FUNCTION {SCHEMA}.mark_dead_letter_holding(p_id uuid, p_note text) RETURNS void LANGUAGE sql AS ''"
+        "CREATE FUNCTION {SCHEMA}.mark_dead_letter_holding(p_id uuid, p_note text) RETURNS void \
+         LANGUAGE sql AS ''"
     ))
     .await;
     let found = finding(&doctor(&db, &db.url()), "functions");
@@ -206,7 +207,8 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
     db.insert(DeadLetter::outbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "twin-dead-letters"), "ok");
     db.execute(&format!(
-        "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters WHERE dead_letter_id = '{id}'"
+        "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters \
+         WHERE dead_letter_id = '{id}'"
     ))
     .await;
     let found = finding(&doctor(&db, &db.url()), "twin-dead-letters");
@@ -293,8 +295,11 @@ async fn a_read_only_server_is_noted() {
 #[tokio::test]
 async fn every_service_of_the_database_is_checked() {
     let db = TestDatabase::new(Era::C).await;
-    db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (message_id uuid PRIMARY KEY)")
-        .await;
+    db.execute(
+        "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (message_id uuid PRIMARY \
+         KEY)",
+    )
+    .await;
     let findings = doctor(&db, &db.url());
     assert_eq!(status(&findings, "services"), "note");
     for service in [SCHEMA, "billing_svc"] {

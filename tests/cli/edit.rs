@@ -109,8 +109,8 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
         if db.era() >= Era::E && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
-        // Three cases: promoted by us (all columns come back), known only from its dead letter, and with a stored
-        // event.
+        // Three cases: promoted by us (all columns come back), known only from its dead letter, and
+        // with a stored event.
         for (promoted, stored) in [(true, false), (false, false), (false, true)] {
             let stream = Uuid::now_v7();
             let message = Uuid::now_v7();
@@ -181,7 +181,8 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 ours["source_service_id"] = service.clone();
             }
             let mut differences = differing(&ours, &theirs);
-            // Nothing came back: the old dead letter is given up, and the new message is one of its own.
+            // Nothing came back: the old dead letter is given up, and the new message is one of its
+            // own.
             differences.retain(|name| {
                 ![time, "recovered_from_dead_letter_id", "chain_emitted_at"]
                     .contains(&name.as_str())
@@ -409,7 +410,8 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     .expect_status(0);
     let open: i64 = db
         .scalar(&format!(
-            "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{message}' AND recovery_status <> 4"
+            "SELECT count(*) FROM wh_dead_letters \
+             WHERE source_id = '{message}' AND recovery_status <> 4"
         ))
         .await;
     assert_eq!(open, 0, "the older one of the message is given up as well");

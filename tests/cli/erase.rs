@@ -45,7 +45,7 @@ async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
 async fn copies_of(db: &TestDatabase, secret: &str) -> i64 {
     db.scalar(&format!(
         "SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d::text LIKE '%{secret}%')
-              + (SELECT count(*) FROM whizbang_operator.items AS i WHERE i::text LIKE '%{secret}%')"
+         + (SELECT count(*) FROM whizbang_operator.items AS i WHERE i::text LIKE '%{secret}%')"
     ))
     .await
 }

@@ -170,7 +170,8 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
     db.execute(&format!(
         "DROP VIEW {SCHEMA}.captures;
          CREATE VIEW {SCHEMA}.captures AS
-             SELECT 'x-' || g AS saga_id, 1 AS amount, 2 AS captures FROM generate_series(1, 12000) AS g"
+             SELECT 'x-' || g AS saga_id, 1 AS amount, 2 AS captures
+               FROM generate_series(1, 12000) AS g"
     ))
     .await;
     let output = check(&db).expect_status(1);
@@ -403,7 +404,8 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
 async fn without_its_migration_a_check_names_it() {
     let db = captures().await;
     db.execute(
-        "DROP TABLE whizbang_operator.finding_changes, whizbang_operator.findings, whizbang_operator.invariant_checks",
+        "DROP TABLE whizbang_operator.finding_changes, whizbang_operator.findings, \
+         whizbang_operator.invariant_checks",
     )
     .await;
     for args in [
@@ -429,7 +431,10 @@ async fn going_on(db: &TestDatabase, program: &Whizbang) -> crate::support::comm
     let running = program.spawn();
     for _ in 0..600 {
         let held: i64 = db
-            .scalar("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND granted")
+            .scalar(
+                "SELECT count(*) FROM pg_locks \
+                 WHERE locktype = 'advisory' AND objsubid = 2 AND granted",
+            )
             .await;
         if held > 0 {
             return running;

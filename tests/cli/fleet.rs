@@ -14,7 +14,8 @@ use crate::support::services::{BILLING, add_billing_service};
 
 const TIMEOUT: &str = "System.TimeoutException: the broker did not answer";
 
-/// The fleet `shop` has two databases of different eras. The fleet `broken` also has one that does not exist.
+/// The fleet `shop` has two databases of different eras. The fleet `broken` also has one that does
+/// not exist.
 struct Shop {
     orders: TestDatabase,
     payments: TestDatabase,
@@ -58,7 +59,8 @@ impl Shop {
 
     /// The tables of the services and the operations in the audit log.
     async fn state(&self) -> Vec<String> {
-        let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') FROM whizbang_operator.operations AS o";
+        let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') \
+                          FROM whizbang_operator.operations AS o";
         let mut state = Vec::new();
         for db in [&self.orders, &self.payments] {
             state.extend(db.checksum_wh_tables().await.into_values());
@@ -289,7 +291,11 @@ async fn databases_are_asked_at_the_same_time() {
     let list = shop.command("dlq list --fleet shop --lock-timeout 10m --statement-timeout 10m");
     let running = list.spawn();
     for db in [&shop.orders, &shop.payments] {
-        db.until("SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')").await;
+        db.until(
+            "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() \
+             AND wait_event_type = 'Lock')",
+        )
+        .await;
     }
     drop(holders);
     running.wait().expect_status(0);

@@ -25,7 +25,8 @@ on_eras!([era_b B, era_c C, era_d D] a_role_with_the_grants_of_0_1_0_acts_as_bef
 on_every_era_and_e!(a_reader_needs_the_grants_of_a_reader);
 on_era_e!(an_operator_replays_through_the_services_functions);
 
-/// Every command that only reads and needs rights to do so; ID is a message with a stream of the same id.
+/// Every command that only reads and needs rights to do so; ID is a message with a stream of the
+/// same id.
 pub const READS: &[&[&str]] = &[
     &["audit", "list"],
     &["audit", "verify"],
@@ -52,8 +53,8 @@ pub const READS: &[&[&str]] = &[
     &["stream", "show", "--where", "t=acme"],
 ];
 
-/// Creates a role with only the printed grants, in a database where every function needs a grant. Returns its name and
-/// login URL.
+/// Creates a role with only the printed grants, in a database where every function needs a grant.
+/// Returns its name and login URL.
 async fn granted(db: &TestDatabase, more: &[&str]) -> (String, String) {
     let (role, url) = db.create_role().await;
     grant(db, &role, more);
@@ -232,7 +233,8 @@ async fn an_operator_can_do_everything_to_work_rows(db: TestDatabase) {
     let forged = psql(
         &db,
         &format!(
-            "SET ROLE {role}; INSERT INTO whizbang_operator.audit VALUES (9, now(), gen_random_uuid(), '', '', '')"
+            "SET ROLE {role}; INSERT INTO whizbang_operator.audit \
+             VALUES (9, now(), gen_random_uuid(), '', '', '')"
         ),
     );
     assert!(

@@ -1,4 +1,5 @@
-//! Help: pages that fit a screen, examples that work as they are pasted, and answers to a mistyped command line.
+//! Help: pages that fit a screen, examples that work as they are pasted, and answers to a mistyped
+//! command line.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! Schemas between two eras, as left by a rolling upgrade or an older library. Each optional column and table is added
-//! or removed in turn, and every read command must still work.
+//! Schemas between two eras, as left by a rolling upgrade or an older library. Each optional column
+//! and table is added or removed in turn, and every read command must still work.
 
 use clap::Command;
 use serde_json::{Value, json};
@@ -33,7 +33,9 @@ const COLUMNS: [(&str, &str, &str); 11] = [
 const TABLES: [(&str, &str); 12] = [
     (
         "wh_dlq_probe_campaigns",
-        "fingerprint text, generation text, started_at timestamptz, probe_ids uuid[], verdict int, probes_succeeded int, probes_failed int, verdict_at timestamptz, wave int, wave_started_at timestamptz",
+        "fingerprint text, generation text, started_at timestamptz, probe_ids uuid[], verdict int, \
+         probes_succeeded int, probes_failed int, verdict_at timestamptz, wave int, \
+         wave_started_at timestamptz",
     ),
     (
         "wh_event_body",
@@ -51,7 +53,8 @@ const TABLES: [(&str, &str); 12] = [
     ("wh_notify_state", "instance_id uuid, payload_kind text"),
     (
         "wh_receptor_processing",
-        "event_id uuid, receptor_name text, started_at timestamptz, completed_at timestamptz, status int, attempts int, error text",
+        "event_id uuid, receptor_name text, started_at timestamptz, completed_at timestamptz, \
+         status int, attempts int, error text",
     ),
     ("wh_schedule_runs", "run_id bigint"),
     ("wh_schedules", "schedule_id uuid"),
@@ -105,7 +108,8 @@ const NO_LOOK: &[&str] = &[
     "saga",
 ];
 
-/// How `doctor` begins the finding of a check that failed. No field tells it apart from other problems.
+/// How `doctor` begins the finding of a check that failed. No field tells it apart from other
+/// problems.
 const FAILED_CHECK: &str = "could not be checked";
 
 #[test]
@@ -245,8 +249,9 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         .collect();
     let schema_of = |table: &str| {
         format!(
-            "SELECT coalesce((SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-              WHERE c.relname = '{table}' AND n.nspname IN ('orders_svc', 'public') LIMIT 1), '')"
+            "SELECT coalesce((SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n
+               ON n.oid = c.relnamespace
+             WHERE c.relname = '{table}' AND n.nspname IN ('orders_svc', 'public') LIMIT 1), '')"
         )
     };
     for (table, column, kind) in COLUMNS {
@@ -257,7 +262,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         let here: bool = db
             .scalar(&format!(
                 "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = '{relation}'::regclass
-                  AND attname = '{column}' AND NOT attisdropped)"
+                 AND attname = '{column}' AND NOT attisdropped)"
             ))
             .await;
         let away = format!("ALTER TABLE {relation} RENAME COLUMN {column} TO was_{column}");

@@ -1,4 +1,5 @@
-//! `invariant check` and `invariant list`: what is configured, what is built in, and how little a bad query breaks.
+//! `invariant check` and `invariant list`: what is configured, what is built in, and how little a
+//! bad query breaks.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -49,7 +50,8 @@ fn line(report: &Value, name: &str) -> Value {
         .clone()
 }
 
-/// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise 0.
+/// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise
+/// 0.
 fn keys(db: &TestDatabase, name: &str) -> Vec<String> {
     let output = check(db, &[name]);
     let line = line(&output.json(), name);
@@ -74,7 +76,8 @@ saga = "checkout"
 
 async fn checkout(db: &TestDatabase) {
     db.execute(&format!(
-        "CREATE TABLE {SCHEMA}.checkout (saga_id text PRIMARY KEY, state text, amount numeric, captured_at timestamptz, shipped_at timestamptz)"
+        "CREATE TABLE {SCHEMA}.checkout (saga_id text PRIMARY KEY, state text, amount numeric, \
+         captured_at timestamptz, shipped_at timestamptz)"
     ))
     .await;
 }
@@ -91,8 +94,9 @@ async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
     ] {
         for (paid, shipped) in [(false, false), (true, false), (true, true), (false, true)] {
             db.execute(&format!(
-                "TRUNCATE {SCHEMA}.checkout; INSERT INTO {SCHEMA}.checkout VALUES ('o-1', '{state}', 12.50,
-                     CASE WHEN {paid} THEN now() END, CASE WHEN {shipped} THEN now() END)"
+                "TRUNCATE {SCHEMA}.checkout;
+                   INSERT INTO {SCHEMA}.checkout VALUES ('o-1', '{state}', 12.50,
+                 CASE WHEN {paid} THEN now() END, CASE WHEN {shipped} THEN now() END)"
             ))
             .await;
             let args = [
@@ -323,7 +327,8 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
     let columns: String = db
         .scalar(
             "SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
-             WHERE attrelid = 'wh_message_associations'::regclass AND attnum > 0 AND attnotnull AND NOT atthasdef",
+             WHERE attrelid = 'wh_message_associations'::regclass AND attnum > 0 AND attnotnull
+               AND NOT atthasdef",
         )
         .await;
     let associate = |message_type: &str| {
@@ -338,7 +343,8 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
             })
             .collect();
         format!(
-            "DELETE FROM wh_message_associations; INSERT INTO wh_message_associations ({columns}) VALUES ({})",
+            "DELETE FROM wh_message_associations; \
+             INSERT INTO wh_message_associations ({columns}) VALUES ({})",
             values.join(", ")
         )
     };
@@ -375,7 +381,8 @@ async fn a_dead_letter_in_two_places_is_found() {
         let twin = db.insert(DeadLetter::outbox()).await;
         db.insert(DeadLetter::outbox()).await;
         db.execute(&format!(
-            "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters WHERE dead_letter_id = '{twin}'"
+            "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters \
+             WHERE dead_letter_id = '{twin}'"
         ))
         .await;
         assert_eq!(keys(&db, "dead-letter-in-two-places"), [twin.to_string()]);
@@ -466,7 +473,8 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         // An hour passes.
         let mine = |table: &str, key: &str| {
             format!(
-                "UPDATE {table} SET scheduled_for = scheduled_for - interval '2h' WHERE {key} = '{row}'"
+                "UPDATE {table} SET scheduled_for = scheduled_for - interval '2h' \
+                 WHERE {key} = '{row}'"
             )
         };
         let state = if db.era() >= Era::D && table == WorkTable::Inbox {
@@ -478,7 +486,8 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         db.execute(&format!(
             "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
              UPDATE whizbang_operator.items SET after = jsonb_set(after, '{{scheduled_for}}',
-                 to_jsonb((after ->> 'scheduled_for')::timestamptz - interval '2h')) WHERE named = '{row}';
+                 to_jsonb((after ->> 'scheduled_for')::timestamptz - interval '2h'))
+                   WHERE named = '{row}';
              ALTER TABLE whizbang_operator.items ENABLE TRIGGER USER"
         ))
         .await;
@@ -551,8 +560,10 @@ async fn unread_violations_do_not_count_as_gone() {
     let db = TestDatabase::new(Era::C).await;
     // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
     db.execute(
-        "INSERT INTO wh_outbox (message_id, stream_id, message_type, event_data, metadata, scheduled_for)
-         SELECT gen_random_uuid(), gen_random_uuid(), 'x', '{}', '{\"scheduleId\": 1, \"deliveryGuarantee\": 0}', 'infinity'
+        "INSERT INTO wh_outbox (message_id, stream_id, message_type, event_data, metadata,
+           scheduled_for)
+         SELECT gen_random_uuid(), gen_random_uuid(), 'x', '{}',
+           '{\"scheduleId\": 1, \"deliveryGuarantee\": 0}', 'infinity'
          FROM generate_series(1, 10000)",
     )
     .await;
@@ -567,7 +578,8 @@ async fn unread_violations_do_not_count_as_gone() {
 async fn a_short_retention_makes_no_fresh_row_a_violation() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
-        "INSERT INTO wh_settings (setting_key, setting_value, value_type) VALUES ('stuck_inbox_retention_days', '1', 'int')
+        "INSERT INTO wh_settings (setting_key, setting_value, value_type)
+           VALUES ('stuck_inbox_retention_days', '1', 'int')
          ON CONFLICT (setting_key) DO UPDATE SET setting_value = excluded.setting_value",
     )
     .await;

@@ -27,7 +27,8 @@ impl Shop {
         let a = self.a.url();
         let b = self.b.url();
         let config = format!(
-            "[profile.a]\nurl = '{a}'\n[profile.b]\nurl = '{b}'\n[fleet.shop]\nprofiles = ['a', 'b']\n"
+            "[profile.a]\nurl = '{a}'\n[profile.b]\nurl = '{b}'\n[fleet.shop]\n\
+             profiles = ['a', 'b']\n"
         );
         // Without `--thorough`, what the search finds depends on the speed of the machine.
         let program =

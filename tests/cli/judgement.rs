@@ -59,7 +59,8 @@ fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
 
 fn status(code: u16) -> String {
     format!(
-        "System.Net.Http.HttpRequestException: Response status code does not indicate success: {code}."
+        "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+         {code}."
     )
 }
 
@@ -214,8 +215,10 @@ async fn rare_matches_are_found_in_few_queries() {
         .await
         .to_string();
     db.execute(
-        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, attempts, error, created_at)
-         SELECT gen_random_uuid(), 'Sel.Order', '{}', '{}', g % 3, CASE WHEN g % 3 > 0 THEN 'boom' END, now()
+        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, attempts, error,
+           created_at)
+         SELECT gen_random_uuid(), 'Sel.Order', '{}', '{}', g % 3,
+           CASE WHEN g % 3 > 0 THEN 'boom' END, now()
          FROM generate_series(1, 6000) AS g",
     )
     .await;

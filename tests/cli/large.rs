@@ -1,4 +1,5 @@
-//! Very large tables: people get a part at once and are told so, while scripts and changes get everything.
+//! Very large tables: people get a part at once and are told so, while scripts and changes get
+//! everything.
 
 use uuid::Uuid;
 
@@ -126,13 +127,16 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
 async fn slow_down_types(db: &TestDatabase) {
     let columns: String = db
         .scalar(
-            "SELECT string_agg(CASE attname WHEN 'message_type' THEN 'slowly(message_type) AS message_type'
+            "SELECT string_agg(CASE attname WHEN 'message_type' THEN
+               'slowly(message_type) AS message_type'
                                             ELSE attname::text END, ', ')
-             FROM pg_attribute WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0 AND NOT attisdropped",
+             FROM pg_attribute WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0
+               AND NOT attisdropped",
         )
         .await;
     db.execute(&format!(
-        "CREATE FUNCTION slowly(text) RETURNS text STABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN $1; END';
+        "CREATE FUNCTION slowly(text) RETURNS text STABLE
+           LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN $1; END';
          ALTER TABLE wh_dead_letters RENAME TO stored;
          CREATE VIEW wh_dead_letters AS SELECT {columns} FROM stored;
          UPDATE pg_class SET reltuples = 1e7 WHERE relname = 'wh_dead_letters'"

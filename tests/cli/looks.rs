@@ -1,4 +1,5 @@
-//! Viewing a message body in production is recorded by every command, and recording never blocks the viewer.
+//! Viewing a message body in production is recorded by every command, and recording never blocks
+//! the viewer.
 
 use serde_json::{Value, json};
 use uuid::Uuid;

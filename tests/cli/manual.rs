@@ -1,6 +1,7 @@
-//! The manual, which is README.md and `docs/`, against whizbang: every command and every exit code is in it, every link leads
-//! somewhere, and every example is what whizbang prints on a terminal of 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli
-//! manual` writes the examples and the picture anew.
+//! The manual, which is README.md and `docs/`, against whizbang: every command and every exit code
+//! is in it, every link leads somewhere, and every example is what whizbang prints on a terminal of
+//! 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli manual` writes the examples and the picture
+//! anew.
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -136,9 +137,12 @@ struct Ids {
 impl Ids {
     async fn of(demo: &Demo) -> Self {
         let ids: Vec<Uuid> = sqlx::query_scalar(
-            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox UNION SELECT message_id FROM wh_inbox
-             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters UNION SELECT checkout_id FROM checkouts
-             UNION SELECT event_id FROM wh_event_store UNION SELECT instance_id FROM wh_service_instances
+            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox UNION SELECT message_id
+               FROM wh_inbox
+             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters UNION
+               SELECT checkout_id FROM checkouts
+             UNION SELECT event_id FROM wh_event_store UNION SELECT instance_id
+               FROM wh_service_instances
              UNION SELECT operation_id FROM whizbang_operator.operations",
         )
         .fetch_all(&mut demo.connect().await)
@@ -226,7 +230,8 @@ async fn printed(demo: &Demo, command: &str) -> String {
         loop {
             let ended = output.is_finished();
             let handle = "SELECT complete_outbox_published(ARRAY(
-                              SELECT message_id FROM wh_outbox WHERE recovered_from_dead_letter_id IS NOT NULL))";
+                          SELECT message_id FROM wh_outbox
+                            WHERE recovered_from_dead_letter_id IS NOT NULL))";
             service.execute(handle).await.unwrap();
             if ended {
                 break;
@@ -242,7 +247,8 @@ async fn printed(demo: &Demo, command: &str) -> String {
         .collect()
 }
 
-/// The text without what differs from run to run: ids, spans of time, positions in a list, and the width of columns.
+/// The text without what differs from run to run: ids, spans of time, positions in a list, and the
+/// width of columns.
 fn lasting(text: &str) -> String {
     let text = redact(text);
     let mut lasting: Vec<String> = Vec::new();

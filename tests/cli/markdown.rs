@@ -24,7 +24,8 @@ async fn reports_are_tables_in_which_text_stays_text() {
     assert_eq!(
         run(&["dlq", "list", "--columns", "dead_letter_id,error"]),
         format!(
-            "| Dead letter ID | Error |\n| --- | --- |\n| `{id}` | a \\| b \\<img src=x\\> `@everyone` |\n"
+            "| Dead letter ID | Error |\n| --- | --- |\n\
+             | `{id}` | a \\| b \\<img src=x\\> `@everyone` |\n"
         )
     );
     assert!(

@@ -287,7 +287,8 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
     for id in [letter, source] {
         assert_eq!(attempts(id).len(), 2, "{:?}", attempts(id));
     }
-    // A stream id once passed by mistake does not become a message. For a deleted row, the record is all we have.
+    // A stream id once passed by mistake does not become a message. For a deleted row, the record
+    // is all we have.
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).parked()).await;
     for named in [stream, row] {
@@ -467,7 +468,8 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
     };
     db.execute(&format!(
         "UPDATE wh_inbox SET event_data = '{body}'; UPDATE {events} SET event_data = '{body}';
-         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', '{body}'::jsonb, 'metadata', '{{}}'::jsonb)"
+         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', '{body}'::jsonb,
+           'metadata', '{{}}'::jsonb)"
     ))
     .await;
     for (id, place) in [
@@ -540,7 +542,8 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
     db.execute(
         "ALTER TABLE wh_schedule_runs ALTER COLUMN error_message SET STORAGE PLAIN;
          INSERT INTO wh_schedule_runs (schedule_id, occurrence_id, status, error_message)
-         SELECT gen_random_uuid(), gen_random_uuid(), 1, repeat('x', 7900) FROM generate_series(1, 8300)",
+         SELECT gen_random_uuid(), gen_random_uuid(), 1, repeat('x', 7900)
+           FROM generate_series(1, 8300)",
     )
     .await;
     let mut large = vec!["wh_schedule_runs"];

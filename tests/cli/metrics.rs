@@ -46,8 +46,8 @@ fn is_name(text: &str, colon: bool) -> bool {
     text.starts_with(first) && text.chars().all(|c| first(c) || c.is_ascii_digit())
 }
 
-/// Reads the format strictly: HELP and TYPE once and before the samples, the samples of a name together, each sample
-/// once, escapes in label values as they are defined, a line feed at the end.
+/// Reads the format strictly: HELP and TYPE once and before the samples, the samples of a name
+/// together, each sample once, escapes in label values as they are defined, a line feed at the end.
 #[track_caller]
 fn parse(text: &str) -> Metrics {
     assert!(text.ends_with('\n'), "{text}");

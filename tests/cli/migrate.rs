@@ -104,16 +104,18 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     assert_eq!(before, db.checksum_wh_tables().await);
     let homes: Vec<String> = db
         .scalar(
-            "SELECT array_agg(n.nspname::text) FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-              WHERE c.relname = '_sqlx_migrations'",
+            "SELECT array_agg(n.nspname::text)
+               FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+             WHERE c.relname = '_sqlx_migrations'",
         )
         .await;
     assert_eq!(homes, ["whizbang_operator"]);
     let record: String = db
         .scalar(
-            "SELECT o.action || ' ' || o.state || ' ' || o.service || ' ' || o.reason || ' ' || count(*)
-               FROM whizbang_operator.operations o JOIN whizbang_operator.audit USING (operation_id)
-              GROUP BY o.operation_id",
+            "SELECT o.action || ' ' || o.state || ' ' || o.service || ' ' || o.reason || ' ' ||
+               count(*)
+              FROM whizbang_operator.operations o JOIN whizbang_operator.audit USING (operation_id)
+             GROUP BY o.operation_id",
         )
         .await;
     assert_eq!(record, format!("migrate settled {SCHEMA} set up 1"));
@@ -263,7 +265,8 @@ async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
     assert_eq!(recorded, "refused");
     // Nor is a schema taken over that a service migrates itself.
     db.execute(
-        "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) VALUES ('001', '', 1)",
+        "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) \
+         VALUES ('001', '', 1)",
     )
     .await;
     migrate(&db, &["plan", "--stand-alone"]).expect_status(6);
@@ -274,7 +277,7 @@ async fn keep_rows(db: &TestDatabase) -> Vec<String> {
     let tables: Vec<String> = db
         .scalar(
             "SELECT array_agg(relname::text) FROM pg_class
-              WHERE relnamespace = 'orders'::regnamespace AND relkind = 'r'",
+             WHERE relnamespace = 'orders'::regnamespace AND relkind = 'r'",
         )
         .await;
     db.execute("CREATE SCHEMA kept").await;
@@ -291,16 +294,17 @@ async fn keep_rows(db: &TestDatabase) -> Vec<String> {
 async fn lost(db: &TestDatabase, table: &str) -> i64 {
     let rows = match table {
         "wh_inbox" => {
-            "SELECT to_jsonb(i) || to_jsonb(s) AS row FROM orders.wh_inbox i JOIN orders.wh_inbox_state s USING (message_id)"
+            "SELECT to_jsonb(i) || to_jsonb(s) AS row \
+             FROM orders.wh_inbox i JOIN orders.wh_inbox_state s USING (message_id)"
         }
         _ => &format!("SELECT to_jsonb(t) AS row FROM orders.{table} AS t"),
     };
     let sql = format!(
         "SELECT count(*) FROM (
-             SELECT row FROM kept.of_{table}
-             EXCEPT ALL
-             SELECT (SELECT jsonb_object_agg(key, value) FROM jsonb_each(now.row) WHERE known.row ? key)
-               FROM ({rows}) AS now, (SELECT row FROM kept.of_{table} LIMIT 1) AS known) AS lost"
+         SELECT row FROM kept.of_{table}
+         EXCEPT ALL
+         SELECT (SELECT jsonb_object_agg(key, value) FROM jsonb_each(now.row) WHERE known.row ? key)
+           FROM ({rows}) AS now, (SELECT row FROM kept.of_{table} LIMIT 1) AS known) AS lost"
     );
     db.scalar(&sql).await
 }
@@ -323,8 +327,9 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         let refused = run(&db, &["--stand-alone"]).expect_status(6).json();
         assert_eq!(refused["data"][0]["code"], "instances-alive", "{refused}");
         db.execute(
-            "UPDATE orders.wh_service_instances i SET last_heartbeat_at = (row ->> 'last_heartbeat_at')::timestamptz
-               FROM kept.of_wh_service_instances WHERE row ->> 'instance_id' = i.instance_id::text",
+            "UPDATE orders.wh_service_instances i
+               SET last_heartbeat_at = (row ->> 'last_heartbeat_at')::timestamptz
+             FROM kept.of_wh_service_instances WHERE row ->> 'instance_id' = i.instance_id::text",
         )
         .await;
 
@@ -348,7 +353,8 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         let letter: Uuid = db
             .scalar(
                 "SELECT dead_letter_id FROM orders.wh_dead_letters
-                  WHERE source_table = 'wh_outbox' AND recovery_status = 0 ORDER BY dead_letter_id DESC LIMIT 1",
+                 WHERE source_table = 'wh_outbox' AND recovery_status = 0
+                   ORDER BY dead_letter_id DESC LIMIT 1",
             )
             .await;
         let words = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
@@ -367,7 +373,8 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
 #[tokio::test]
 async fn an_older_schema_is_upgraded_with_its_records() {
     let db = TestDatabase::new(Era::C).await;
-    let kept = "CREATE TABLE public.kept AS SELECT * FROM whizbang_operator._sqlx_migrations WHERE version = 1";
+    let kept = "CREATE TABLE public.kept AS SELECT * FROM whizbang_operator._sqlx_migrations \
+                WHERE version = 1";
     db.execute(kept).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE; CREATE SCHEMA whizbang_operator")
         .await;
@@ -427,7 +434,11 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     look(&["audit", "verify"]).expect_status(0);
     act(&["park", &id]).expect_status(0);
     look(&["audit", "verify"]).expect_status(0);
-    db.execute("SET session_replication_role = replica; UPDATE whizbang_operator.items SET message = 'x' WHERE ordinal = 1").await;
+    db.execute(
+        "SET session_replication_role = replica; \
+         UPDATE whizbang_operator.items SET message = 'x' WHERE ordinal = 1",
+    )
+    .await;
     look(&["audit", "verify"]).expect_status(1);
 }
 

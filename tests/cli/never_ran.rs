@@ -10,7 +10,8 @@ use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now(),
-    operator_notes = concat_ws(E'\\n', operator_notes, 'auto-settled by maintenance: no events')";
+                      operator_notes = concat_ws(E'\\n', operator_notes,
+                        'auto-settled by maintenance: no events')";
 
 fn json(db: &TestDatabase, args: &[&str]) -> Value {
     Whizbang::new(db)

@@ -1,4 +1,5 @@
-//! A schema newer than this version: reads keep working, and changes first test how the service behaves.
+//! A schema newer than this version: reads keep working, and changes first test how the service
+//! behaves.
 
 use uuid::Uuid;
 
@@ -72,7 +73,8 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS
              'BEGIN NEW.recovery_status := 4; RETURN NEW; END';
-         CREATE TRIGGER give_up BEFORE UPDATE ON wh_dead_letters FOR EACH ROW EXECUTE FUNCTION give_up()",
+         CREATE TRIGGER give_up BEFORE UPDATE ON wh_dead_letters FOR EACH ROW
+           EXECUTE FUNCTION give_up()",
     )
     .await;
     let (status, finding) = found(&db);

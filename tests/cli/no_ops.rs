@@ -1,4 +1,5 @@
-//! Matches that a change has nothing to do for don't count toward limits, and don't make a run fail.
+//! Matches that a change has nothing to do for don't count toward limits, and don't make a run
+//! fail.
 
 use serde_json::{Value, json};
 
@@ -38,7 +39,8 @@ async fn give_up_120(db: &TestDatabase) {
     .await;
     db.execute(
         "INSERT INTO wh_dead_letters
-         SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid()))).*
+         SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(),
+           'source_id', gen_random_uuid()))).*
          FROM wh_dead_letters AS d, generate_series(2, 120)",
     )
     .await;

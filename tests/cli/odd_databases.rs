@@ -10,7 +10,8 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 const NO_SESSION: &str = "SELECT NOT EXISTS (SELECT FROM pg_stat_activity
-    WHERE datname = current_database() AND application_name = 'whizbang-cli')";
+                          WHERE datname = current_database()
+                            AND application_name = 'whizbang-cli')";
 
 fn whizbang(db: &TestDatabase, line: &str) -> Whizbang {
     Whizbang::new(db).args(line.split(' '))
@@ -34,7 +35,8 @@ async fn set(db: &TestDatabase, setting: &str) {
 async fn in_encoding(encoding: &str) -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute(&format!(
-        "UPDATE pg_database SET encoding = pg_char_to_encoding('{encoding}'), datcollate = 'C', datctype = 'C'
+        "UPDATE pg_database SET encoding = pg_char_to_encoding('{encoding}'), datcollate = 'C',
+           datctype = 'C'
          WHERE datname = current_database()"
     ))
     .await;
@@ -69,7 +71,8 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         ("dlq list", 2),
         ("dlq groups", 2),
         (
-            "dlq list --verdict retry --verdict compensate --verdict quarantine --verdict probe --verdict page",
+            "dlq list --verdict retry --verdict compensate --verdict quarantine --verdict probe \
+             --verdict page",
             2,
         ),
         ("find ltig", 1),
@@ -120,8 +123,11 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
     let id = db.insert(DeadLetter::alone().error("timeout")).await;
     db.insert(Row::outbox().attempts(20).failed("timeout"))
         .await;
-    db.execute("CREATE COLLATION loose (provider = icu, locale = 'en-u-ks-primary', deterministic = false)")
-        .await;
+    db.execute(
+        "CREATE COLLATION loose (provider = icu, locale = 'en-u-ks-primary', \
+         deterministic = false)",
+    )
+    .await;
     for (table, error) in [
         ("wh_dead_letters", "error_text"),
         ("wh_dead_letters", "operator_notes"),
@@ -167,7 +173,9 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
     let before = grants();
     set(&db, "standard_conforming_strings = off").await;
     assert_eq!(grants(), before);
-    let config = "[[invariant]]\nname = 'plain'\nquery = 'SELECT 1 AS key FROM pg_settings WHERE name = $$standard_conforming_strings$$ AND setting = $$off$$'";
+    let config = "[[invariant]]\nname = 'plain'\n\
+                  query = 'SELECT 1 AS key FROM pg_settings WHERE name = \
+                  $$standard_conforming_strings$$ AND setting = $$off$$'";
     whizbang(&db, "invariant check plain")
         .config(config)
         .run()

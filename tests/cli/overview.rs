@@ -154,7 +154,8 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     db.insert(row(blocked, "-2h").scheduled_in("1m")).await;
     db.insert(row(blocked, "-1h")).await;
     db.insert(row(blocked, "-30m").processed("-1m")).await;
-    // Blocked as well, though nothing waits behind them yet. A group that is to be collected blocks in era C alone (facts §6.16).
+    // Blocked as well, though nothing waits behind them yet. A group that is to be collected blocks
+    // in era C alone (facts §6.16).
     let expected = if db.era() == Era::C { 4 } else { 3 };
     db.insert(row(alone, "-3h").parked()).await;
     db.insert(row(late, "-3h")).await;
@@ -644,11 +645,14 @@ async fn several_services_have_a_record_each() {
     db.execute(
         "CREATE SCHEMA billing_svc;
          DO $$ DECLARE name text; BEGIN
-             FOR name IN SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+             FOR name IN SELECT relname
+               FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
                          WHERE n.nspname = 'orders_svc' AND c.relkind = 'r'
-             LOOP EXECUTE format('CREATE TABLE billing_svc.%I (LIKE orders_svc.%I INCLUDING ALL)', name, name); END LOOP;
+             LOOP EXECUTE format('CREATE TABLE billing_svc.%I (LIKE orders_svc.%I INCLUDING ALL)',
+               name, name); END LOOP;
          END $$;
-         INSERT INTO billing_svc.wh_outbox (message_id, message_type, event_data, metadata, status, attempts)
+         INSERT INTO billing_svc.wh_outbox (message_id, message_type, event_data, metadata, status,
+           attempts)
              VALUES (gen_random_uuid(), 'B', '{}', '{}', 32769, 10)",
     )
     .await;
@@ -715,9 +719,11 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
     let begin = |id: Uuid, ago: &str| {
         format!(
             "SET session_replication_role = replica;
-             INSERT INTO whizbang_operator.operations (operation_id, action, service, state, actor, os_user, host, reason,
+             INSERT INTO whizbang_operator.operations (operation_id, action, service, state, actor,
+               os_user, host, reason,
                  tool_version, era, started_at, matched, done, pending, chunks)
-             VALUES ('{id}', 'replay', 'orders_svc', 'running', 'ada', 'ada', 'here', 'test', '1', 'E', now() - interval '{ago}',
+             VALUES ('{id}', 'replay', 'orders_svc', 'running', 'ada', 'ada', 'here', 'test', '1',
+               'E', now() - interval '{ago}',
                  9, 4, 5, 1)"
         )
     };
@@ -741,7 +747,8 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
     screens.add_text("abandoned", screen);
     // A process working on the operation holds this lock.
     let mut working = db.connect().await;
-    let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text))::text";
+    let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), \
+                hashtext($1::uuid::text))::text";
     sqlx::query(lock)
         .bind(id)
         .execute(&mut working)

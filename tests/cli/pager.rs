@@ -15,9 +15,11 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     // More than a page of 500, and more than a pipe holds.
     db.execute(&format!(
         "INSERT INTO {schema}.wh_dead_letters
-             (dead_letter_id, source_table, source_id, message_type, envelope, failure_reason, error_text,
+             (dead_letter_id, source_table, source_id, message_type, envelope, failure_reason,
+               error_text,
               attempts_when_dlq, generation)
-         SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'Shop.OrderPlaced', '{{}}', 5, repeat('x', 900), 10, 'g'
+         SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'Shop.OrderPlaced', '{{}}', 5,
+           repeat('x', 900), 10, 'g'
          FROM generate_series(1, 2000)"
     ))
     .await;
@@ -40,12 +42,14 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
         .scalar(
             "SELECT count(*) FROM pg_stat_activity
              WHERE datname = current_database() AND pid <> pg_backend_pid()
-               AND (xact_start IS NOT NULL OR backend_xmin IS NOT NULL) AND backend_type = 'client backend'",
+               AND (xact_start IS NOT NULL OR backend_xmin IS NOT NULL)
+                 AND backend_type = 'client backend'",
         )
         .await;
     assert_eq!(open, 0, "a transaction is open while nobody reads");
     db.execute(&format!(
-        "SET lock_timeout = '2s'; ALTER TABLE {schema}.wh_dead_letters ADD COLUMN deployed_meanwhile int"
+        "SET lock_timeout = '2s'; ALTER TABLE {schema}.wh_dead_letters ADD COLUMN \
+         deployed_meanwhile int"
     ))
     .await;
 
@@ -59,8 +63,10 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
 async fn a_closed_pipe_does_not_fail_a_list() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
-        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts, error)
-         SELECT gen_random_uuid(), 'B', '{}', '{}', 32769, 10, repeat('x', 900) FROM generate_series(1, 900)",
+        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts,
+           error)
+         SELECT gen_random_uuid(), 'B', '{}', '{}', 32769, 10, repeat('x', 900)
+           FROM generate_series(1, 900)",
     )
     .await;
     let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))

@@ -75,8 +75,10 @@ async fn age(db: &TestDatabase) {
          BEGIN
              FOR v_record IN SELECT * FROM whizbang_operator.audit ORDER BY sequence LOOP
                  SELECT CASE WHEN v_record.body::jsonb ->> 'settled_at' IS NULL THEN v_record.body
-                     ELSE (v_record.body::jsonb || jsonb_build_object('settled_at', o.settled_at))::text END
-                 INTO v_body FROM whizbang_operator.operations AS o WHERE o.operation_id = v_record.operation_id;
+                     ELSE (v_record.body::jsonb || jsonb_build_object('settled_at',
+                       o.settled_at))::text END
+                 INTO v_body FROM whizbang_operator.operations AS o
+                   WHERE o.operation_id = v_record.operation_id;
                  UPDATE whizbang_operator.audit SET body = v_body, previous_hash = v_hash,
                      hash = sha256(v_hash || convert_to(sequence::text || E'\\n' || v_body, 'UTF8'))
                  WHERE sequence = v_record.sequence RETURNING hash INTO v_hash;
@@ -89,7 +91,8 @@ async fn age(db: &TestDatabase) {
 
 async fn images(db: &TestDatabase) -> i64 {
     db.scalar(
-        "SELECT count(*) FROM whizbang_operator.items WHERE before IS NOT NULL OR jsonb_typeof(after) <> 'null'",
+        "SELECT count(*) FROM whizbang_operator.items \
+         WHERE before IS NOT NULL OR jsonb_typeof(after) <> 'null'",
     )
     .await
 }
@@ -109,14 +112,18 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     let young = parked_and_gone(&db).await;
     verify(&db, 0);
     let rest = "SELECT jsonb_agg(to_jsonb(i) - '{before,after}'::text[] ORDER BY i.operation_id)
-         FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o USING (operation_id) WHERE o.action = 'park'";
+                FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o
+                  USING (operation_id) WHERE o.action = 'park'";
     let before: Value = db.scalar(rest).await;
     let pruned = prune(&db, &["--expect", "1"]).expect_status(0);
     assert_eq!(pruned.json()["data"][0]["id"], parked);
     assert_eq!(pruned.json()["summary"]["done"], 1);
     assert_eq!(db.scalar::<Value>(rest).await, before);
     let left: Vec<String> = db
-        .scalar("SELECT array_agg(operation_id::text) FROM whizbang_operator.items WHERE before IS NOT NULL")
+        .scalar(
+            "SELECT array_agg(operation_id::text) FROM whizbang_operator.items \
+             WHERE before IS NOT NULL",
+        )
         .await;
     assert_eq!(left, [young]);
     verify(&db, 0);
@@ -323,7 +330,8 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
         .await;
     db.execute(&format!(
         "INSERT INTO wh_dead_letters
-         SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid()))).*
+         SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(),
+           'source_id', gen_random_uuid()))).*
          FROM wh_dead_letters AS d, generate_series(2, 40) WHERE d.dead_letter_id = '{one}'"
     ))
     .await;
@@ -340,7 +348,8 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
     verify(&db, 0);
     let replica = "SET session_replication_role = replica;";
     db.execute(&format!(
-        "{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE chunk IS NOT NULL AND ordinal = (SELECT max(ordinal) FROM whizbang_operator.items)"
+        "{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE chunk IS NOT NULL AND \
+         ordinal = (SELECT max(ordinal) FROM whizbang_operator.items)"
     ))
     .await;
     assert_eq!(verify(&db, 1)["data"][0]["code"], "items");
@@ -363,9 +372,11 @@ async fn a_prune_hides_no_change() {
 
     // Changed afterwards, or the images themselves taken.
     for change in [
-        "UPDATE whizbang_operator.items SET message = 'x' WHERE before IS NULL AND message_id IS NOT NULL",
+        "UPDATE whizbang_operator.items SET message = 'x' \
+         WHERE before IS NULL AND message_id IS NOT NULL",
         "DELETE FROM whizbang_operator.items WHERE before IS NULL AND message_id IS NOT NULL",
-        "UPDATE whizbang_operator.items SET before = '{}' WHERE before IS NULL AND message_id IS NOT NULL",
+        "UPDATE whizbang_operator.items SET before = '{}' \
+         WHERE before IS NULL AND message_id IS NOT NULL",
         // Without its proof, a prune looks like tampering.
         "DELETE FROM whizbang_operator.pruned",
     ] {
@@ -401,7 +412,8 @@ async fn after_a_prune_only_the_broken_record_is_named() {
     let by = operation(&prune(&db, &[]).expect_status(0));
     for change in ["body = body || ' '", "body = 'no JSON'"] {
         let db_change = format!(
-            "SET session_replication_role = replica; UPDATE whizbang_operator.audit SET {change} WHERE operation_id = '{by}'"
+            "SET session_replication_role = replica; \
+             UPDATE whizbang_operator.audit SET {change} WHERE operation_id = '{by}'"
         );
         db.execute(&db_change).await;
         let broken = verify(&db, 1);
@@ -421,16 +433,20 @@ async fn only_a_prune_may_remove_images() {
     };
     let prune = |age: &str| {
         format!(
-            "BEGIN; INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
-             VALUES ('00000000-0000-4000-8000-000000000001', 'prune', 'orders_svc', 'a', 'a', 'h', 'r', '0', 'C');
-             SELECT whizbang_operator.prune_items('00000000-0000-4000-8000-000000000001', {age}, '{{{parked}}}', '{{NULL}}', '{{}}', '{{}}')"
+            "BEGIN; INSERT INTO whizbang_operator.operations (operation_id, action, service, actor,
+               os_user, host, reason, tool_version, era)
+             VALUES ('00000000-0000-4000-8000-000000000001', 'prune', 'orders_svc', 'a', 'a', 'h',
+               'r', '0', 'C');
+             SELECT whizbang_operator.prune_items('00000000-0000-4000-8000-000000000001', {age},
+               '{{{parked}}}', '{{NULL}}', '{{}}', '{{}}')"
         )
     };
     refused(&prune("interval '180 days'"), "open or too young");
     refused(&prune("interval '1 hour'"), "for a day at least");
     refused(&prune("NULL"), "for a day at least");
     let not_a_prune = format!(
-        "SELECT whizbang_operator.prune_items('{parked}', interval '1 day', '{{{parked}}}', '{{NULL}}', '{{}}', '{{}}')"
+        "SELECT whizbang_operator.prune_items('{parked}', interval '1 day', '{{{parked}}}', \
+         '{{NULL}}', '{{}}', '{{}}')"
     );
     refused(&not_a_prune, "no prune of role");
     refused(

@@ -60,7 +60,8 @@ fn finished(letter: Row, status: i32, at: &str) -> Row {
 
 async fn letters(db: &TestDatabase) -> Value {
     db.scalar(
-        "SELECT coalesce(jsonb_agg(to_jsonb(d) ORDER BY d.dead_letter_id), '[]') FROM wh_dead_letters AS d",
+        "SELECT coalesce(jsonb_agg(to_jsonb(d) ORDER BY d.dead_letter_id), '[]') \
+         FROM wh_dead_letters AS d",
     )
     .await
 }
@@ -244,7 +245,8 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id = '{open}'"
     ))
     .await;
-    // The given-up dead letter could still be replayed. Once it is gone, nothing depends on this one.
+    // The given-up dead letter could still be replayed. Once it is gone, nothing depends on this
+    // one.
     assert_eq!(totals(&purge(&db, &[])), [1, 1, 0]);
     assert_eq!(totals(&purge(&db, &[])), [1, 0, 0]);
 }

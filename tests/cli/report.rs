@@ -165,8 +165,9 @@ on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let mut screens = Screens::new();
     add_billing_service(&db).await;
-    let sagas = "[saga.checkout]\nterminal = ['DONE']\nquery = \"SELECT *, 'PAID' AS state, 'EUR' AS currency \
-                 FROM (VALUES ('shared', 100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
+    let sagas = "[saga.checkout]\nterminal = ['DONE']\n\
+                 query = \"SELECT *, 'PAID' AS state, 'EUR' AS currency FROM (VALUES ('shared', \
+                 100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
     let program =
         Whizbang::new(&db)
             .config(sagas)

@@ -1,4 +1,5 @@
-//! Every report, whatever the command: one object in JSON, with the fields that are documented and no others.
+//! Every report, whatever the command: one object in JSON, with the fields that are documented and
+//! no others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,10 +38,11 @@ const NO_REPORT: [&str; 14] = [
     "demo work",
 ];
 
-/// Arguments with which each command has something to say. STREAM waits behind ROW, an outbox row; LEASED is an inbox
-/// row, PARKED one that is parked; DEAD, HELD and EDITED are dead letters, OTHER one with another body; OPERATION is a change that was made; FINDING is about LEASED;
-/// FILE an export, BOOK a runbook; FIRST, SECOND and
-/// THIRD are planned; AWAITS needs approval; PURGED is a purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
+/// Arguments with which each command has something to say. STREAM waits behind ROW, an outbox row;
+/// LEASED is an inbox row, PARKED one that is parked; DEAD, HELD and EDITED are dead letters, OTHER
+/// one with another body; OPERATION is a change that was made; FINDING is about LEASED; FILE an
+/// export, BOOK a runbook; FIRST, SECOND and THIRD are planned; AWAITS needs approval; PURGED is a
+/// purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
 const ARGUMENTS: &[(&str, &str)] = &[
     ("overview", ""),
     ("report", "--amount total"),
@@ -169,7 +171,8 @@ fn check_that_no_flag_is_ignored(
             .find(|one| one.get_long() == flag.strip_prefix("--"))
     };
     let mut flags: Vec<&[&str]> = vec![&["--expect", "999"]];
-    // Only the report of a single transaction lists overrides. These flags act between transactions.
+    // Only the report of a single transaction lists overrides. These flags act between
+    // transactions.
     if dry_run(&[]).stdout.contains("\"overrides\"") {
         flags.push(&["--reserve"]);
         flags.push(&["--max-drift", "5%"]);

@@ -125,8 +125,10 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     assert!(ran.stderr.contains("2/4"), "{}", ran.stderr);
     let operations: Value = db
         .scalar(
-            "SELECT jsonb_agg(jsonb_build_array(o.action, p.action, o.reason, o.actor, o.state, o.done) ORDER BY o.started_at)
-             FROM whizbang_operator.operations AS o LEFT JOIN whizbang_operator.operations AS p ON p.operation_id = o.parent_id
+            "SELECT jsonb_agg(jsonb_build_array(o.action, p.action, o.reason, o.actor, o.state,
+               o.done) ORDER BY o.started_at)
+             FROM whizbang_operator.operations AS o LEFT JOIN whizbang_operator.operations AS p
+               ON p.operation_id = o.parent_id
              WHERE o.action <> 'migrate'",
         )
         .await;

@@ -229,7 +229,8 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
             }
         }
     }
-    let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s USING (message_id) WHERE s IS NULL";
+    let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s \
+                     USING (message_id) WHERE s IS NULL";
     assert_eq!(db.scalar::<i64>(stateless).await, 2);
     assert_eq!(
         done(
@@ -348,8 +349,9 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         };
         db.scalar(&format!(
             "SELECT (SELECT count(*) FROM wh_outbox WHERE message_type LIKE 'Sel.%' AND {condition})
-                  + (SELECT count(*) FROM {inbox} WHERE message_type LIKE 'Sel.%' AND {condition})
-                  + (SELECT count(*) FROM wh_perspective_events WHERE perspective_name LIKE 'Sel.%' AND {condition})"
+             + (SELECT count(*) FROM {inbox} WHERE message_type LIKE 'Sel.%' AND {condition})
+             + (SELECT count(*) FROM wh_perspective_events WHERE perspective_name LIKE 'Sel.%'
+               AND {condition})"
         ))
         .await
     };

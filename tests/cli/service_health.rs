@@ -1,4 +1,5 @@
-//! Problems of the service itself: every command that diagnoses must name them, and a healthy service stays OK.
+//! Problems of the service itself: every command that diagnoses must name them, and a healthy
+//! service stays OK.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -50,7 +51,8 @@ fn assert_ok(db: &TestDatabase, check: &str) {
     );
 }
 
-/// Asserts that each command reports the problem with `evidence` in its text. `state` is the exit code of the check.
+/// Asserts that each command reports the problem with `evidence` in its text. `state` is the exit
+/// code of the check.
 #[track_caller]
 fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evidence: &str) {
     assert!(
@@ -154,7 +156,8 @@ async fn an_instance_on_standby_does_not_count_as_working() {
 
 async fn require_a_map(db: &TestDatabase) {
     db.execute(
-        "INSERT INTO wh_settings (setting_key, setting_value, value_type) VALUES ('partition_ownership_mode', 'map', 'text')
+        "INSERT INTO wh_settings (setting_key, setting_value, value_type)
+           VALUES ('partition_ownership_mode', 'map', 'text')
          ON CONFLICT (setting_key) DO UPDATE SET setting_value = 'map'",
     )
     .await;
@@ -171,8 +174,10 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
     // An expired map stays valid while its members are alive.
     db.execute(
         "INSERT INTO wh_published_partition_assignment
-             (role, epoch, revision, assigner_instance_id, members, published_at, lease, lease_expires_at)
-         SELECT 'partition-assigner', 1, 1, instance_id, ARRAY[instance_id], now(), '15s', now() - interval '1 hour'
+             (role, epoch, revision, assigner_instance_id, members, published_at, lease,
+               lease_expires_at)
+         SELECT 'partition-assigner', 1, 1, instance_id, ARRAY[instance_id], now(), '15s',
+           now() - interval '1 hour'
          FROM wh_service_instances",
     )
     .await;
@@ -187,14 +192,17 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
         "INSERT INTO wh_role_assignments (role, last_vacated_at)
              VALUES ('migrator', now() - interval '20 days'), ('maintainer', now());
          INSERT INTO wh_role_assignments
-             (role, holder_instance_id, epoch, lease_expires_at, renewed_at, progress_epoch, progress_window)
-         SELECT 'commit-stamper', instance_id, 1, now() - interval '1 hour', now() - interval '1 hour', 1, '2 hours'
+             (role, holder_instance_id, epoch, lease_expires_at, renewed_at, progress_epoch,
+               progress_window)
+         SELECT 'commit-stamper', instance_id, 1, now() - interval '1 hour',
+           now() - interval '1 hour', 1, '2 hours'
          FROM wh_service_instances",
     )
     .await;
     assert_ok(&db, "roles");
     db.execute(
-        "UPDATE wh_role_assignments SET last_vacated_at = now() - interval '20 days', progress_window = NULL",
+        "UPDATE wh_role_assignments SET last_vacated_at = now() - interval '20 days', \
+         progress_window = NULL",
     )
     .await;
     assert_reported(&db, "roles", 1, stream, "maintainer");
@@ -235,7 +243,8 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
     let db = running_service().await;
     db.execute(
         "INSERT INTO wh_perspective_cursors (stream_id, perspective_name, status, rewind_flagged_at)
-         SELECT gen_random_uuid(), 'P', CASE WHEN n = 21000 THEN 34 ELSE 2 END, now() - interval '3 days'
+         SELECT gen_random_uuid(), 'P', CASE WHEN n = 21000 THEN 34 ELSE 2 END,
+           now() - interval '3 days'
          FROM generate_series(1, 21000) AS n",
     )
     .await;
@@ -258,7 +267,8 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
     assert_reported(&db, "maintenance", 1, stream, "wh_message_deduplication");
     let set = |key: &str, value: &str| {
         format!(
-            "INSERT INTO wh_settings (setting_key, setting_value, value_type) VALUES ('{key}', '{value}', 'text')
+            "INSERT INTO wh_settings (setting_key, setting_value, value_type)
+               VALUES ('{key}', '{value}', 'text')
              ON CONFLICT (setting_key) DO UPDATE SET setting_value = '{value}'"
         )
     };
@@ -312,7 +322,8 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     let db = running_service().await;
     require_a_map(&db).await;
     db.execute(&format!(
-        "INSERT INTO wh_role_assignments (role, last_vacated_at) VALUES ('maintainer', now() - interval '1 day');
+        "INSERT INTO wh_role_assignments (role, last_vacated_at)
+           VALUES ('maintainer', now() - interval '1 day');
          REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC"
     ))
     .await;

@@ -9,8 +9,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 const CONFIG: &str = "[redact]\nkeys = ['badge']\n";
-const ERROR: &str = "Shop.StoreException: Host=db;Password=correcthorse;Badge=mauve; Bearer abcDEFghiJKL, \
-                     amqp://app:staple@bus, erika@example.com, DE89370400440532013000, 4111 1111 1111 1111";
+const ERROR: &str = "Shop.StoreException: Host=db;Password=correcthorse;Badge=mauve; Bearer \
+                     abcDEFghiJKL, amqp://app:staple@bus, erika@example.com, \
+                     DE89370400440532013000, 4111 1111 1111 1111";
 const SECRETS: [&str; 8] = [
     "correcthorse",
     "mauve",
@@ -81,7 +82,8 @@ async fn reports_carry_no_secrets_in_any_format() {
 fn checking_a_runbook_redacts_configured_keys() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("look.toml");
-    let book = "reason = 'x'\n[[step]]\nname = 'look'\nrun = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
+    let book = "reason = 'x'\n[[step]]\nname = 'look'\n\
+                run = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
     std::fs::write(&file, book).unwrap();
     let check = |config| {
         Whizbang::without_database()

@@ -34,7 +34,8 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
          CREATE TABLE history_all PARTITION OF history FOR VALUES WITH (MODULUS 1, REMAINDER 0);
          CREATE FUNCTION remember() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
              'BEGIN INSERT INTO history VALUES (NEW.message_id); RETURN NULL; END';
-         CREATE TRIGGER remember AFTER INSERT ON wh_outbox FOR EACH ROW EXECUTE FUNCTION remember()",
+         CREATE TRIGGER remember AFTER INSERT ON wh_outbox FOR EACH ROW
+           EXECUTE FUNCTION remember()",
     )
     .await;
     // The trial before each change inserts an outbox row too. That must not count.
@@ -68,13 +69,16 @@ async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
     screens.add_text("warnings", undo_warnings(&db));
 }
 
-/// Adds a collective item that one handler has finished and another has begun. Returns the item and its event.
+/// Adds a collective item that one handler has finished and another has begun. Returns the item and
+/// its event.
 async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.execute(&format!(
-        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed, applied_at)
-         VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()), ('{event}', 'Rename', gen_random_uuid(), true, now())"
+        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed,
+           applied_at)
+         VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()), ('{event}', 'Rename',
+           gen_random_uuid(), true, now())"
     ))
     .await;
     let item = Row::perspective_event()
@@ -85,8 +89,11 @@ async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
 }
 
 async fn progress(db: &TestDatabase) -> Value {
-    db.scalar("SELECT coalesce(jsonb_agg(p ORDER BY entry_key), '[]') FROM wh_collective_apply_progress AS p")
-        .await
+    db.scalar(
+        "SELECT coalesce(jsonb_agg(p ORDER BY entry_key), '[]') \
+         FROM wh_collective_apply_progress AS p",
+    )
+    .await
 }
 
 async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
@@ -117,7 +124,7 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
     promote(&db, item);
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now() - interval '200 days',
-                                    dead_lettered_at = now() - interval '200 days'",
+         dead_lettered_at = now() - interval '200 days'",
     )
     .await;
     let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));

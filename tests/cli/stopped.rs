@@ -1,4 +1,5 @@
-//! One of two instances stops. Work that the service takes over needs no operator until the takeover is overdue.
+//! One of two instances stops. Work that the service takes over needs no operator until the
+//! takeover is overdue.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -15,7 +16,8 @@ on_every_era!(
     a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
 );
 
-/// Streams that one instance owns, each with an item for a projection that nobody works on; one more is being worked on.
+/// Streams that one instance owns, each with an item for a projection that nobody works on; one
+/// more is being worked on.
 const OWNED: i64 = 12;
 
 struct Service {
@@ -26,7 +28,8 @@ struct Service {
     worked_on: Uuid,
 }
 
-/// Two instances that are alive, the streams of one of them, and one stream that is stuck whatever they do.
+/// Two instances that are alive, the streams of one of them, and one stream that is stuck whatever
+/// they do.
 async fn service(db: &TestDatabase) -> Service {
     // Alive for as long as a test takes.
     let alive = || Row::live_instance().column("last_heartbeat_at", time("1h"));
@@ -61,7 +64,8 @@ async fn service(db: &TestDatabase) -> Service {
 async fn silent_since(db: &TestDatabase, instance: Uuid, when: &str) {
     let heartbeat = time(when);
     db.execute(&format!(
-        "UPDATE wh_service_instances SET last_heartbeat_at = '{heartbeat}' WHERE instance_id = '{instance}'"
+        "UPDATE wh_service_instances SET last_heartbeat_at = '{heartbeat}' \
+         WHERE instance_id = '{instance}'"
     ))
     .await;
 }

@@ -36,11 +36,14 @@ fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
         .run()
 }
 
-/// All dead letters by id, without the values that only we write, and with times reduced to set or unset.
+/// All dead letters by id, without the values that only we write, and with times reduced to set or
+/// unset.
 async fn letters(db: &TestDatabase) -> Value {
     db.scalar(
-        "SELECT coalesce(jsonb_object_agg(d.dead_letter_id, to_jsonb(d) - '{operator_notes,operator_actor}'::text[]
-             || jsonb_build_object('next_recovery_at', CASE WHEN d.next_recovery_at > now() THEN 'later'
+        "SELECT coalesce(jsonb_object_agg(d.dead_letter_id,
+           to_jsonb(d) - '{operator_notes,operator_actor}'::text[]
+             || jsonb_build_object('next_recovery_at',
+               CASE WHEN d.next_recovery_at > now() THEN 'later'
                  WHEN d.next_recovery_at IS NOT NULL THEN 'now' END)), '{}')
          FROM wh_dead_letters AS d",
     )
@@ -115,7 +118,8 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
 
 async fn pending(db: &TestDatabase, id: Uuid) -> bool {
     db.scalar(&format!(
-        "SELECT recovery_status = 0 AND next_recovery_at <= now() AND coalesce(operator_notes, '') LIKE '%sweep: the fix is out%'
+        "SELECT recovery_status = 0 AND next_recovery_at <= now()
+           AND coalesce(operator_notes, '') LIKE '%sweep: the fix is out%'
          FROM wh_dead_letters WHERE dead_letter_id = '{id}'"
     ))
     .await
@@ -156,7 +160,8 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(row.key()).status(1))
         .await;
     db.insert(row).await;
-    // What an operator gave up stays, although the service's sweep makes it pending; it would not recover it then.
+    // What an operator gave up stays, although the service's sweep makes it pending; it would not
+    // recover it then.
     let given_up = db
         .insert(DeadLetter::outbox().column("operator_disposition", 3))
         .await;

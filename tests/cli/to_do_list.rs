@@ -184,7 +184,8 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
     let runbook = folder.path().join("cron.toml");
     std::fs::write(
         &runbook,
-        "reason = 'idle run'\n[[step]]\nname = 'look'\nrun = ['dlq', 'give-up', '--type', 'Nothing']\n",
+        "reason = 'idle run'\n[[step]]\nname = 'look'\n\
+         run = ['dlq', 'give-up', '--type', 'Nothing']\n",
     )
     .unwrap();
     run(&format!(
@@ -199,8 +200,10 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
         "SET session_replication_role = replica;
          INSERT INTO whizbang_operator.operations
          SELECT (jsonb_populate_record(o, jsonb_build_object(
-             'operation_id', gen_random_uuid(), 'actor', 'cron', 'started_at', o.started_at + n * interval '1 microsecond'))).*
-         FROM whizbang_operator.operations AS o, generate_series(-250, 250) AS n WHERE o.actor = 'maria'",
+             'operation_id', gen_random_uuid(), 'actor', 'cron', 'started_at',
+               o.started_at + n * interval '1 microsecond'))).*
+         FROM whizbang_operator.operations AS o, generate_series(-250, 250) AS n
+           WHERE o.actor = 'maria'",
     )
     .await;
     let report = run("report --within 1m -o json").json();

@@ -89,7 +89,8 @@ pub async fn until_it_waits(db: &TestDatabase) {
     until(db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 1").await;
 }
 
-/// Waits until whizbang has no open transaction, which shows that abandoned work was stopped on the server.
+/// Waits until whizbang has no open transaction, which shows that abandoned work was stopped on the
+/// server.
 async fn until_it_is_gone(db: &TestDatabase) {
     until(db, "count(xact_start) = 0").await;
 }
@@ -97,7 +98,7 @@ async fn until_it_is_gone(db: &TestDatabase) {
 pub async fn until(db: &TestDatabase, condition: &str) {
     let sql = format!(
         "SELECT {condition} FROM pg_stat_activity
-          WHERE datname = current_database() AND application_name = 'whizbang-cli'"
+         WHERE datname = current_database() AND application_name = 'whizbang-cli'"
     );
     db.until(&sql).await;
 }
@@ -408,7 +409,8 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
         db.insert(Row::outbox()).await,
         db.insert(Row::inbox()).await,
     ];
-    // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the session of the last.
+    // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the
+    // session of the last.
     let programs: Vec<_> = (0..4)
         .map(|_| at(pooler.url()).args(["dlq", "list", "-o", "json"]))
         .collect();

@@ -1,4 +1,5 @@
-//! `undo` and `operation undo` restore every column, and skip rows that someone else has changed since.
+//! `undo` and `operation undo` restore every column, and skip rows that someone else has changed
+//! since.
 
 use std::time::Duration;
 
@@ -233,7 +234,8 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
                 .await;
             let event: Uuid = db
                 .scalar(&format!(
-                    "SELECT (envelope ->> 'event_id')::uuid FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
+                    "SELECT (envelope ->> 'event_id')::uuid FROM wh_dead_letters \
+                     WHERE dead_letter_id = '{letter}'"
                 ))
                 .await;
             db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -495,7 +497,8 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
         (
             &["park", &row],
             format!(
-                "UPDATE wh_outbox SET scheduled_for = 'infinity'::timestamptz, attempts = 4 WHERE message_id = '{row}'"
+                "UPDATE wh_outbox SET scheduled_for = 'infinity'::timestamptz, attempts = 4 \
+                 WHERE message_id = '{row}'"
             ),
         ),
         (
@@ -505,7 +508,8 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
         (
             &["dlq", "hold", &letter],
             format!(
-                "UPDATE wh_dead_letters SET operator_notes = operator_notes || E'\\nseen' WHERE dead_letter_id = '{letter}'"
+                "UPDATE wh_dead_letters SET operator_notes = operator_notes || E'\\nseen' \
+                 WHERE dead_letter_id = '{letter}'"
             ),
         ),
         (
@@ -515,7 +519,9 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
         (
             &["promote", "--generation", "1", &promoted],
             format!(
-                "SELECT schedule_next_dead_letter_attempt(dead_letter_id, now()), recover_dead_letter(dead_letter_id) FROM wh_dead_letters WHERE source_id = '{promoted}'"
+                "SELECT schedule_next_dead_letter_attempt(dead_letter_id, now()), \
+                 recover_dead_letter(dead_letter_id) FROM wh_dead_letters \
+                 WHERE source_id = '{promoted}'"
             ),
         ),
     ];
@@ -586,7 +592,8 @@ async fn an_undo_needs_no_dead_letters() {
     there_and_back(&db, &["park", &id]).await;
 }
 
-// Earlier operations determine who parked a row and what ending a park, quarantine or hold restores.
+// Earlier operations determine who parked a row and what ending a park, quarantine or hold
+// restores.
 async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = db
@@ -601,7 +608,8 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let schedules = || {
         db.scalar::<i64>(
             "SELECT (SELECT count(*) FROM wh_outbox WHERE scheduled_for < now() + interval '4h')
-              + (SELECT count(*) FROM wh_dead_letters WHERE next_recovery_at = '2126-01-01T00:00:00Z')",
+             + (SELECT count(*) FROM wh_dead_letters
+               WHERE next_recovery_at = '2126-01-01T00:00:00Z')",
         )
     };
     for (keep, free) in [
@@ -672,7 +680,8 @@ async fn many_promoted(db: &TestDatabase, count: usize) -> String {
          SELECT (jsonb_populate_record(d, jsonb_build_object(
              'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
-         FROM wh_dead_letters AS d, generate_series(2, {count}) AS g WHERE d.dead_letter_id = '{one}'"
+         FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
+           WHERE d.dead_letter_id = '{one}'"
     ))
     .await;
     let count = count.to_string();

@@ -231,7 +231,8 @@ async fn each_service_has_its_own_recovery_rules() {
     ] {
         db.insert(letter).await;
     }
-    // Without this column, billing runs a version of the library whose recovery doesn't follow the message.
+    // Without this column, billing runs a version of the library whose recovery doesn't follow the
+    // message.
     db.execute(&format!(
         "INSERT INTO {BILLING}.wh_dead_letters SELECT * FROM wh_dead_letters;
          ALTER TABLE {BILLING}.wh_outbox DROP recovered_from_dead_letter_id CASCADE"

@@ -133,7 +133,8 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     );
 }
 
-/// Presses a key that starts a change, gives the default reason, answers the question and returns to the list.
+/// Presses a key that starts a change, gives the default reason, answers the question and returns
+/// to the list.
 pub fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
     terminal.send(key);
     terminal.expect_screen("Reason [INC-1]:");
@@ -356,7 +357,8 @@ async fn keys_work_while_the_database_is_slow() {
         .execute(&mut other)
         .await
         .unwrap();
-    let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')";
+    let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
+                   wait_event_type = 'Lock')";
     db.until(&format!("SELECT {waiting}")).await;
     terminal.send("?");
     terminal.expect_screen("mark a row");

@@ -259,16 +259,17 @@ const CHANGES: [&str; 7] = [
     "service/writes/undo/flag_rewinds.sql",
 ];
 
-/// The only statements that lock rows in the service's tables. Locking needs the same privileges as changing.
+/// The only statements that lock rows in the service's tables. Locking needs the same privileges as
+/// changing.
 const LOCKS: [&str; 3] = [
     "service/writes/replay/lock.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows::LOCK",
 ];
 
-/// These statements use only ids and values, and none of our records. That way they could become functions in our
-/// schema, for a role that may not change the tables itself. The same rule applies to statements that call a function
-/// of the service that changes rows.
+/// These statements use only ids and values, and none of our records. That way they could become
+/// functions in our schema, for a role that may not change the tables itself. The same rule applies
+/// to statements that call a function of the service that changes rows.
 #[test]
 fn only_listed_statements_change_or_lock_rows_of_the_service() {
     let mut found = Vec::new();
@@ -349,8 +350,8 @@ fn work_tables_are_read_only_through_their_shapes() {
     assert_eq!(naming, ON_THE_REAL_WORK_TABLES);
 }
 
-/// A statement of `service/` may join the audit log, because rows and their images never leave the database. Only the
-/// reservation writes to it, in the statement that reads what it reserves.
+/// A statement of `service/` may join the audit log, because rows and their images never leave the
+/// database. Only the reservation writes to it, in the statement that reads what it reserves.
 #[test]
 fn our_record_is_written_from_its_own_layer() {
     let writes_record = |text: &str| {
@@ -371,7 +372,8 @@ fn our_record_is_written_from_its_own_layer() {
     );
 }
 
-/// Each `.sql` file of the store, and each part that a query has in place, with its text. Sorted by name.
+/// Each `.sql` file of the store, and each part that a query has in place, with its text. Sorted by
+/// name.
 fn statements() -> Vec<(String, String)> {
     let folder = root().join("store");
     let named = |file: PathBuf| {

@@ -1,6 +1,7 @@
-//! A model-based test. Whatever operators and workers do, in any order, each message is in exactly one place: it waits
-//! in a work table, it is an unrecovered dead letter, or it is done. A message that must run only once does not run
-//! again unless somebody allows it. Each change leaves one record.
+//! A model-based test. Whatever operators and workers do, in any order, each message is in exactly
+//! one place: it waits in a work table, it is an unrecovered dead letter, or it is done. A message
+//! that must run only once does not run again unless somebody allows it. Each change leaves one
+//! record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,9 +21,11 @@ use crate::support::worker::{Step as Turn, Worker};
 
 const MESSAGES: usize = 6;
 const STREAMS: usize = 2;
-/// The index of one extra message. It is a scheduled message that must run only once, and has its own stream.
+/// The index of one extra message. It is a scheduled message that must run only once, and has its
+/// own stream.
 const OCCURRENCE: usize = MESSAGES;
-/// The number of random runs for each era, and of steps in a run. Both are small because most steps start a process.
+/// The number of random runs for each era, and of steps in a run. Both are small because most steps
+/// start a process.
 const RUNS: u64 = 4;
 const STEPS: usize = 14;
 
@@ -35,7 +38,8 @@ enum Step {
         overrides: bool,
         dry_run: bool,
     },
-    /// An operator's command on a whole stream, in one transaction or in several. It may be killed at any time.
+    /// An operator's command on a whole stream, in one transaction or in several. It may be killed
+    /// at any time.
     Selection {
         verb: Verb,
         stream: usize,
@@ -201,9 +205,10 @@ impl Model {
 
 /// Counts the work rows and unrecovered dead letters of a message.
 ///
-/// From era E on, a dead letter stays linked to its message while that waits in its queue again. If the message fails
-/// for good once more, the older dead letters stay beside the newest, and nothing recovers them. An import from a
-/// broker then stays marked as recovering, because the newer one is from the inbox.
+/// From era E on, a dead letter stays linked to its message while that waits in its queue again. If
+/// the message fails for good once more, the older dead letters stay beside the newest, and nothing
+/// recovers them. An import from a broker then stays marked as recovering, because the newer one is
+/// from the inbox.
 pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
     let elsewhere = if db.era() >= Era::E {
         "d.recovery_status = 1 AND d.dead_letter_id IN (
@@ -219,10 +224,10 @@ pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
     };
     db.scalar(&format!(
         "SELECT (SELECT count(*) FROM orders_svc.wh_outbox WHERE message_id = '{message}')
-              + (SELECT count(*) FROM orders_svc.wh_inbox WHERE message_id = '{message}')
-              + (SELECT count(*) FROM orders_svc.wh_perspective_events WHERE event_work_id = '{message}')
-              + (SELECT count(*) FROM wh_dead_letters AS d
-                  WHERE source_id = '{message}' AND recovered_at IS NULL AND ({elsewhere}) IS NOT TRUE)"
+         + (SELECT count(*) FROM orders_svc.wh_inbox WHERE message_id = '{message}')
+         + (SELECT count(*) FROM orders_svc.wh_perspective_events WHERE event_work_id = '{message}')
+         + (SELECT count(*) FROM wh_dead_letters AS d
+             WHERE source_id = '{message}' AND recovered_at IS NULL AND ({elsewhere}) IS NOT TRUE)"
     ))
     .await
 }
@@ -233,7 +238,8 @@ async fn every_message_is_in_one_place(db: TestDatabase) {
     }
 }
 
-/// Covers sequences that random runs rarely hit. Each step moves a failed occurrence closer to a second run.
+/// Covers sequences that random runs rarely hit. Each step moves a failed occurrence closer to a
+/// second run.
 async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDatabase) {
     let worker = |fate| Step::Worker {
         table: WorkTable::Outbox,
@@ -328,7 +334,8 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 }
             }
             Step::Recovery => drop(worker.recover_due(10).await),
-            // From era E on the sweep forgets which messages came back and wait, and the service runs those twice.
+            // From era E on the sweep forgets which messages came back and wait, and the service
+            // runs those twice.
             Step::Deploy if waits_again(db).await => {}
             Step::Deploy => {
                 let generation = format!("g2.{number}");
@@ -344,7 +351,8 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
-    // Remove this worker, so that the worker of the next run is the only one and can claim every row.
+    // Remove this worker, so that the worker of the next run is the only one and can claim every
+    // row.
     worker.vanish().await;
 }
 
@@ -354,8 +362,8 @@ async fn waits_again(db: &TestDatabase) -> bool {
     db.era() >= Era::E && db.scalar(linked).await
 }
 
-/// Runs a command and checks the rules for all commands: a real run leaves one record, and a refusal or a dry run
-/// changes nothing.
+/// Runs a command and checks the rules for all commands: a real run leaves one record, and a
+/// refusal or a dry run changes nothing.
 async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, dry_run: bool) {
     let (words, flags) = verb.words();
     let records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");
@@ -403,8 +411,8 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
     assert_eq!(unsettled, 0, "an operation is not settled: {context}");
 }
 
-/// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be atomic. A stored plan
-/// is then resumed.
+/// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be
+/// atomic. A stored plan is then resumed.
 async fn select(
     db: &TestDatabase,
     verb: Verb,
@@ -431,8 +439,11 @@ async fn select(
     }
     let output = running.wait();
     // The server takes a while to notice that the client is gone.
-    db.until("SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE 'whizbang%'")
-        .await;
+    db.until(
+        "SELECT count(*) = 0 FROM pg_stat_activity \
+         WHERE datname = current_database() AND application_name LIKE 'whizbang%'",
+    )
+    .await;
     let context = format!(
         "{verb:?} {stream}: exit {} {}{}",
         output.status, output.stdout, output.stderr
@@ -447,7 +458,8 @@ async fn select(
             "a refusal changed a table: {context}"
         );
     }
-    let open = "SELECT operation_id::text FROM whizbang_operator.operations WHERE settled_at IS NULL LIMIT 1";
+    let open = "SELECT operation_id::text FROM whizbang_operator.operations \
+                WHERE settled_at IS NULL LIMIT 1";
     if let Some(operation) = db
         .scalar::<Option<String>>(&format!("SELECT ({open})"))
         .await

@@ -1,5 +1,5 @@
-//! Checks what the model assumes of the simulated worker: after any step, a message is in a work table, is a dead
-//! letter, or is done.
+//! Checks what the model assumes of the simulated worker: after any step, a message is in a work
+//! table, is a dead letter, or is done.
 
 use crate::on_every_era;
 use crate::support::data::WorkTable;
@@ -34,7 +34,8 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
             .await;
         let dead: i64 = db
             .scalar(&format!(
-                "SELECT count(*) FROM wh_dead_letters WHERE source_table = '{}' AND recovered_at IS NULL AND recovery_status <> 1",
+                "SELECT count(*) FROM wh_dead_letters \
+                 WHERE source_table = '{}' AND recovered_at IS NULL AND recovery_status <> 1",
                 table.name()
             ))
             .await;

@@ -1,6 +1,7 @@
 //! The seeds of the model-based tests.
 //!
-//! They are fixed, so that a failure can be repeated. `WHIZBANG_MODEL_SEEDS=100..400` chooses others for a longer run.
+//! They are fixed, so that a failure can be repeated. `WHIZBANG_MODEL_SEEDS=100..400` chooses
+//! others for a longer run.
 
 use std::ops::Range;
 

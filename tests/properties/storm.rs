@@ -1,6 +1,7 @@
-//! Several people and programs work on the same few messages at once: two operators with random verbs, some of whose
-//! runs are killed, and a worker that claims, fails, finishes, dead-letters and recovers. Afterwards each message is in
-//! one place or was done once, and the record says what happened.
+//! Several people and programs work on the same few messages at once: two operators with random
+//! verbs, some of whose runs are killed, and a worker that claims, fails, finishes, dead-letters
+//! and recovers. Afterwards each message is in one place or was done once, and the record says what
+//! happened.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,7 +24,8 @@ use crate::support::worker::Worker;
 const LENGTH: Duration = Duration::from_secs(4);
 /// Minimum runs per operator, even on a busy machine.
 const RUNS: usize = 10;
-/// There are few messages, so that everybody works on the same ones. Half of them start as dead letters.
+/// There are few messages, so that everybody works on the same ones. Half of them start as dead
+/// letters.
 const MESSAGES: usize = 24;
 const STREAMS: usize = 3;
 /// Verbs that move messages are repeated, so that they are picked more often.
@@ -108,17 +110,20 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     the_record_is_what_happened(&db, &reports).await;
 }
 
-/// Lists the changes to a message and its dead letters. A run cannot be repeated, so the failure message must explain
-/// what happened.
+/// Lists the changes to a message and its dead letters. A run cannot be repeated, so the failure
+/// message must explain what happened.
 async fn history(db: &TestDatabase, message: Uuid) -> String {
     db.scalar(&format!(
         "SELECT coalesce(string_agg(at::time || ' ' || what, E'\\n' ORDER BY at), '') FROM (
              SELECT o.started_at, concat_ws(' ', o.action, i.dead_letter_id, i.message)
-               FROM whizbang_operator.operations AS o JOIN whizbang_operator.items AS i USING (operation_id)
+               FROM whizbang_operator.operations AS o JOIN whizbang_operator.items AS i
+                 USING (operation_id)
               WHERE i.message_id = '{message}' AND i.result = 'done'
              UNION ALL
-             SELECT dead_lettered_at, format('dead letter %s, status %s, disposition %s, recovered at %s',
-                                             dead_letter_id, recovery_status, operator_disposition, recovered_at)
+             SELECT dead_lettered_at,
+               format('dead letter %s, status %s, disposition %s, recovered at %s',
+                                             dead_letter_id, recovery_status, operator_disposition,
+                                               recovered_at)
                FROM wh_dead_letters WHERE source_id = '{message}'
          ) AS events (at, what)"
     ))
@@ -144,7 +149,8 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
     messages
 }
 
-/// Runs the worker until `ended`, and returns the messages that it finished. Finishing one twice fails the test.
+/// Runs the worker until `ended`, and returns the messages that it finished. Finishing one twice
+/// fails the test.
 async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> BTreeSet<Uuid> {
     let mut dice = Dice::new();
     let mut worker = Worker::start(db).await;
@@ -225,7 +231,8 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
         if !output.stdout.is_empty() {
             let summary = output.json()["summary"].clone();
             let operation = summary["operation_id"].as_str().unwrap().parse().unwrap();
-            // An item that was handed to the service is pending in the report, and done in the audit log.
+            // An item that was handed to the service is pending in the report, and done in the
+            // audit log.
             let count = |name: &str| summary[name].as_i64().unwrap();
             reports.push((operation, count("done") + count("pending")));
         }
@@ -236,7 +243,7 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
 /// Waits until the server has noticed that the killed programs are gone.
 async fn until_nobody_is_left(db: &TestDatabase) {
     let sessions = "SELECT count(*) FROM pg_stat_activity
-                     WHERE datname = current_database() AND application_name = 'whizbang-cli'";
+                    WHERE datname = current_database() AND application_name = 'whizbang-cli'";
     for _ in 0..1_000 {
         if db.scalar::<i64>(sessions).await == 0 {
             return;
@@ -255,7 +262,7 @@ async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
         let recorded: Option<i64> = db
             .scalar(&format!(
                 "SELECT (SELECT done FROM whizbang_operator.operations
-                          WHERE operation_id = '{operation}' AND settled_at IS NOT NULL)"
+                 WHERE operation_id = '{operation}' AND settled_at IS NOT NULL)"
             ))
             .await;
         assert_eq!(recorded, Some(*done), "{operation}");
@@ -263,32 +270,38 @@ async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
     for (claim, wrong) in [
         (
             "an operation that is still open",
-            "SELECT count(*) FROM whizbang_operator.operations WHERE state = 'running' OR settled_at IS NULL",
+            "SELECT count(*) FROM whizbang_operator.operations \
+             WHERE state = 'running' OR settled_at IS NULL",
         ),
         (
             "an operation without its one audit record",
             "SELECT count(*) FROM whizbang_operator.operations AS o
-              WHERE (SELECT count(*) FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id) <> 1",
+             WHERE (SELECT count(*) FROM whizbang_operator.audit AS a
+               WHERE a.operation_id = o.operation_id) <> 1",
         ),
         (
             "a promote without its dead letter",
-            "SELECT count(*) FROM whizbang_operator.items AS i JOIN whizbang_operator.operations USING (operation_id)
-              WHERE action = 'promote' AND result = 'done'
-                AND NOT EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id)",
+            "SELECT count(*) FROM whizbang_operator.items AS i JOIN whizbang_operator.operations
+               USING (operation_id)
+             WHERE action = 'promote' AND result = 'done'
+               AND NOT EXISTS (SELECT FROM wh_dead_letters AS d
+                 WHERE d.dead_letter_id = i.dead_letter_id)",
         ),
         (
             "a promoted dead letter of nobody's",
             "SELECT count(*) FROM wh_dead_letters AS d
-              WHERE d.generation = 'g1'
-                AND NOT EXISTS (SELECT FROM whizbang_operator.items AS i
-                                 WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done')",
+             WHERE d.generation = 'g1'
+               AND NOT EXISTS (SELECT FROM whizbang_operator.items AS i
+                                WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done')",
         ),
         (
             "a replay of what was never recovered",
-            "SELECT count(*) FROM whizbang_operator.items AS i JOIN whizbang_operator.operations USING (operation_id)
-              WHERE action = 'replay' AND result = 'done' AND i.code IS DISTINCT FROM 'handed-over'
-                AND NOT EXISTS (SELECT FROM wh_dead_letters AS d
-                                 WHERE d.dead_letter_id = i.dead_letter_id AND d.last_recovery_at IS NOT NULL)",
+            "SELECT count(*) FROM whizbang_operator.items AS i JOIN whizbang_operator.operations
+               USING (operation_id)
+             WHERE action = 'replay' AND result = 'done' AND i.code IS DISTINCT FROM 'handed-over'
+               AND NOT EXISTS (SELECT FROM wh_dead_letters AS d
+                                WHERE d.dead_letter_id = i.dead_letter_id
+                                  AND d.last_recovery_at IS NOT NULL)",
         ),
     ] {
         assert_eq!(db.scalar::<i64>(wrong).await, 0, "{claim}");

@@ -1,4 +1,5 @@
-//! What the chunks of an operation rest on: the digests of their items, and whether others work meanwhile.
+//! What the chunks of an operation rest on: the digests of their items, and whether others work
+//! meanwhile.
 
 use std::time::Duration;
 
@@ -33,15 +34,19 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
                 unnest(ARRAY[NULL, 0, -7]) AS chunk"#,
     )
     .await;
-    // The digest as migration 2 defines it. Records written then must still verify after later migrations.
+    // The digest as migration 2 defines it. Records written then must still verify after later
+    // migrations.
     let alike: i64 = db
         .scalar(
             "SELECT count(*) FROM unnest(ARRAY[NULL, 0, -7]) AS chunk (number)
-             WHERE whizbang_operator.items_digest('00000000-0000-4000-8000-000000000001', chunk.number) = (
+             WHERE whizbang_operator.items_digest('00000000-0000-4000-8000-000000000001',
+               chunk.number) = (
                  SELECT encode(sha256(convert_to(string_agg(
-                     encode(sha256(convert_to((to_jsonb(i) - 'chunk')::text, 'UTF8')), 'hex'), '' ORDER BY i.ordinal
+                     encode(sha256(convert_to((to_jsonb(i) - 'chunk')::text, 'UTF8')), 'hex'), ''
+                       ORDER BY i.ordinal
                  ), 'UTF8')), 'hex')
-                 FROM whizbang_operator.items AS i WHERE i.chunk IS NOT DISTINCT FROM chunk.number)",
+                 FROM whizbang_operator.items AS i WHERE i.chunk IS NOT DISTINCT
+                   FROM chunk.number)",
         )
         .await;
     assert_eq!(alike, 3);

@@ -1,5 +1,6 @@
-//! The statements against the catalogs: every declared query is prepared on every era that has what it needs, and
-//! each fixture has the tables, triggers and functions that the real schema of its era had (tests/fixtures/catalogs).
+//! The statements against the catalogs: every declared query is prepared on every era that has what
+//! it needs, and each fixture has the tables, triggers and functions that the real schema of its
+//! era had (tests/fixtures/catalogs).
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -74,17 +75,21 @@ fn single_statements(text: &str) -> Vec<String> {
     statements.map(str::to_owned).collect()
 }
 
-/// What a database has: `table`, `table.column`, `function name`, `public.table`, `whizbang_operator`.
+/// What a database has: `table`, `table.column`, `function name`, `public.table`,
+/// `whizbang_operator`.
 async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
     let names: Vec<String> = db
         .scalar(&format!(
             "SELECT array_agg(name) FROM (
-                SELECT unnest(ARRAY[c.relname::text, c.relname || '.' || a.attname, n.nspname || '.' || c.relname]) AS name
-                  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
-                 WHERE c.relname LIKE 'wh\\_%' AND a.attnum > 0 AND NOT a.attisdropped
-                UNION SELECT 'function ' || p.proname FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
-                 WHERE n.nspname IN ('{SCHEMA}', 'public')
-                UNION SELECT nspname::text FROM pg_namespace) AS names"
+             SELECT unnest(ARRAY[c.relname::text, c.relname || '.' || a.attname,
+               n.nspname || '.' || c.relname]) AS name
+               FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a
+                 ON a.attrelid = c.oid
+              WHERE c.relname LIKE 'wh\\_%' AND a.attnum > 0 AND NOT a.attisdropped
+             UNION SELECT 'function ' || p.proname
+               FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+              WHERE n.nspname IN ('{SCHEMA}', 'public')
+             UNION SELECT nspname::text FROM pg_namespace) AS names"
         ))
         .await;
     names.into_iter().collect()
@@ -98,7 +103,8 @@ pub async fn probed(db: &TestDatabase) -> Capabilities {
         .unwrap()
 }
 
-/// Prepares each query whose needs the database meets, in all of its forms. Returns those queries, or panics.
+/// Prepares each query whose needs the database meets, in all of its forms. Returns those queries,
+/// or panics.
 async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
     let has = capabilities(db).await;
     let schema = probed(db).await;
@@ -158,7 +164,8 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
         // No fixture has these, so one database gets them.
         if era == Era::C {
             db.execute(&format!(
-                "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean LANGUAGE sql AS 'SELECT true';
+                "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean
+                   LANGUAGE sql AS 'SELECT true';
                  CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
             ))
             .await;
@@ -214,7 +221,8 @@ fn names_a_shape(sql: &str) -> bool {
     query.sql_for(&Capabilities::default(), None) != sql
 }
 
-/// A shape is the bare table on one schema and a join on the next, so a lock on it would take different rows.
+/// A shape is the bare table on one schema and a join on the next, so a lock on it would take
+/// different rows.
 #[test]
 fn locking_statements_name_the_real_tables() {
     let locks = |query: &Query| {
@@ -333,8 +341,10 @@ fn catalog_tables(era: Era) -> Vec<(String, Value)> {
 
 async fn columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column> {
     let found = sqlx::query_as(
-        "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type, NOT a.attnotnull AS nullable
-           FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped",
+        "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type,
+           NOT a.attnotnull AS nullable
+         FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0
+           AND NOT a.attisdropped",
     );
     found
         .bind(table)
@@ -395,7 +405,8 @@ async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
         let expected: BTreeSet<&str> = triggers.map(|trigger| trigger.as_str().unwrap()).collect();
         let found: Vec<String> = db
             .scalar(&format!(
-                "SELECT ARRAY(SELECT tgname::text FROM pg_trigger WHERE tgrelid = '{name}'::regclass AND NOT tgisinternal)"
+                "SELECT ARRAY(SELECT tgname::text FROM pg_trigger \
+                 WHERE tgrelid = '{name}'::regclass AND NOT tgisinternal)"
             ))
             .await;
         assert_eq!(
@@ -424,7 +435,7 @@ async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
     let bodies: Value = db
         .scalar(&format!(
             "SELECT jsonb_object_agg(proname, prosrc) FROM pg_proc
-              WHERE pronamespace IN ('{SCHEMA}'::regnamespace, 'public'::regnamespace)"
+             WHERE pronamespace IN ('{SCHEMA}'::regnamespace, 'public'::regnamespace)"
         ))
         .await;
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
@@ -463,7 +474,8 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
             compared += 1;
             let found: Vec<(String, String)> = sqlx::query_as(
                 "SELECT pg_get_function_arguments(p.oid), pg_get_function_result(p.oid)
-                   FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE n.nspname = $1 AND p.proname = $2",
+                 FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
+                   WHERE n.nspname = $1 AND p.proname = $2",
             )
             .bind(schema)
             .bind(&name)

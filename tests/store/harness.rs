@@ -71,7 +71,8 @@ async fn every_kind_of_row_goes_in(db: TestDatabase) {
         row.insert(&mut connection).await;
     }
     let state: (bool, bool) = sqlx::query_as(
-        "SELECT scheduled_for = 'infinity', lease_expiry < now() FROM wh_outbox WHERE instance_id = $1",
+        "SELECT scheduled_for = 'infinity', lease_expiry < now() FROM wh_outbox \
+         WHERE instance_id = $1",
     )
     .bind(instance)
     .fetch_one(&mut connection)
@@ -160,7 +161,7 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let held: bool = db
         .scalar(&format!(
             "SELECT o.instance_id = '{gone}' AND i.last_heartbeat_at < now() - interval '59 minutes'
-               FROM wh_outbox o JOIN wh_service_instances i USING (instance_id)"
+             FROM wh_outbox o JOIN wh_service_instances i USING (instance_id)"
         ))
         .await;
     assert!(held);

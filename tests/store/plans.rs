@@ -28,19 +28,24 @@ on_every_era!(
 async fn fill(db: &TestDatabase) {
     let state = if db.era() >= Era::D {
         "INSERT INTO wh_inbox_state (message_id, received_at, status, attempts)
-             SELECT message_id, received_at, 1, CASE WHEN source_commit_sequence % 100 = 0 THEN 12 ELSE 0 END FROM wh_inbox;"
+         SELECT message_id, received_at, 1,
+           CASE WHEN source_commit_sequence % 100 = 0 THEN 12 ELSE 0 END FROM wh_inbox;"
     } else {
         "UPDATE wh_inbox SET attempts = 12 WHERE source_commit_sequence % 100 = 0;"
     };
     db.execute(&format!(
-        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id, status, attempts, created_at)
+        "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id, status,
+           attempts, created_at)
              SELECT gen_random_uuid(), 'T', '{{}}', '{{}}', gen_random_uuid(),
-                    CASE WHEN g % 100 = 0 THEN 32769 ELSE 1 END, CASE WHEN g % 100 = 0 THEN 12 ELSE 0 END,
+                    CASE WHEN g % 100 = 0 THEN 32769 ELSE 1 END,
+                      CASE WHEN g % 100 = 0 THEN 12 ELSE 0 END,
                     now() - g * interval '1s'
              FROM generate_series(1, 20000) AS g;
-         INSERT INTO wh_inbox (message_id, handler_name, message_type, event_data, metadata, source_service_id,
+         INSERT INTO wh_inbox (message_id, handler_name, message_type, event_data, metadata,
+           source_service_id,
                                source_commit_sequence)
-             SELECT gen_random_uuid(), 'H', 'T', '{{}}', '{{}}', gen_random_uuid(), g FROM generate_series(1, 20000) AS g;
+             SELECT gen_random_uuid(), 'H', 'T', '{{}}', '{{}}', gen_random_uuid(), g
+               FROM generate_series(1, 20000) AS g;
          {state}
          ANALYZE"
     ))
@@ -82,7 +87,8 @@ fn first_page() -> PgArguments {
     arguments
 }
 
-/// Parameters of a filter that only asks for `least` attempts. The SQL of each filter describes them.
+/// Parameters of a filter that only asks for `least` attempts. The SQL of each filter describes
+/// them.
 fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();
@@ -224,9 +230,11 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
 async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
     let home = db.era().dead_letter_schema();
     db.execute(&format!(
-        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, message_type, envelope,
+        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, message_type,
+           envelope,
                  failure_reason, attempts_when_dlq, generation)
-             SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'T', '{{}}', 1, 10, 'g' FROM generate_series(1, 20000);
+             SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), 'T', '{{}}', 1, 10, 'g'
+               FROM generate_series(1, 20000);
          ANALYZE {home}.wh_dead_letters"
     ))
     .await;
@@ -292,28 +300,45 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
     );
 }
 
-/// A chunk's queries must cost the same however much is stored or already done, even with stale statistics.
+/// A chunk's queries must cost the same however much is stored or already done, even with stale
+/// statistics.
 async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     fill(&db).await;
     let home = db.era().dead_letter_schema();
     db.execute(&format!(
-        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, stream_id, message_type, envelope,
+        "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, stream_id,
+           message_type, envelope,
                  failure_reason, error_text, attempts_when_dlq, generation)
-             SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), gen_random_uuid(), 'T', '{{}}', 1, repeat('x', 1500), 10, 'g'
+             SELECT gen_random_uuid(), 'wh_outbox', gen_random_uuid(), gen_random_uuid(), 'T',
+               '{{}}', 1, repeat('x', 1500), 10, 'g'
              FROM generate_series(1, 20000);
          ANALYZE {home}.wh_dead_letters;
-         INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type, version{bodies})
-             SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), 'A', 'T', 1{empty} FROM generate_series(1, 20000);
+         INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
+           version{bodies})
+             SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), 'A', 'T', 1{empty}
+               FROM generate_series(1, 20000);
          ANALYZE wh_event_store;
-         INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user, host, reason, tool_version, era)
+         INSERT INTO whizbang_operator.operations (operation_id, action, service, actor, os_user,
+           host, reason, tool_version, era)
              SELECT gen_random_uuid(), 'replay', 's', 'a', 'a', 'h', 'r', '1', 'C';
          INSERT INTO whizbang_operator.members (operation_id, ordinal, id)
-             SELECT o.operation_id, g, gen_random_uuid() FROM whizbang_operator.operations AS o, generate_series(1, 20000) AS g;
-         INSERT INTO whizbang_operator.items (operation_id, ordinal, named, message_id, dead_letter_id, result, before, chunk)
-             SELECT o.operation_id, g, '', gen_random_uuid(), gen_random_uuid(), 'done', '{{}}', g / 500
+             SELECT o.operation_id, g, gen_random_uuid()
+               FROM whizbang_operator.operations AS o, generate_series(1, 20000) AS g;
+         INSERT INTO whizbang_operator.items (operation_id, ordinal, named, message_id,
+           dead_letter_id, result, before, chunk)
+             SELECT o.operation_id, g, '', gen_random_uuid(), gen_random_uuid(), 'done', '{{}}',
+               g / 500
              FROM whizbang_operator.operations AS o, generate_series(1, 20000) AS g",
-        bodies = if db.era() == Era::B { ", event_data, metadata" } else { "" },
-        empty = if db.era() == Era::B { ", '{}', '{}'" } else { "" },
+        bodies = if db.era() == Era::B {
+            ", event_data, metadata"
+        } else {
+            ""
+        },
+        empty = if db.era() == Era::B {
+            ", '{}', '{}'"
+        } else {
+            ""
+        },
     ))
     .await;
     let operation: Uuid = db
@@ -321,7 +346,8 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         .await;
     let ids: Vec<Uuid> = db
         .scalar(&format!(
-            "SELECT array_agg(dead_letter_id) FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
+            "SELECT array_agg(dead_letter_id) \
+             FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
         ))
         .await;
     // Use few ids: these tables are so small that a full scan would win for many.

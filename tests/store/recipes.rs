@@ -1,4 +1,5 @@
-//! How the test databases behave, one scenario per test (facts §11), including the differences between eras.
+//! How the test databases behave, one scenario per test (facts §11), including the differences
+//! between eras.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -154,7 +155,8 @@ impl Scene {
     /// recovery_status and operator_disposition.
     async fn state(&self, letter: Uuid) -> (i32, i32) {
         sqlx::query_as(
-            "SELECT recovery_status, operator_disposition FROM wh_dead_letters WHERE dead_letter_id = $1",
+            "SELECT recovery_status, operator_disposition FROM wh_dead_letters \
+             WHERE dead_letter_id = $1",
         )
         .bind(letter)
         .fetch_one(&mut self.db.connect().await)
@@ -260,7 +262,8 @@ async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     let row: Value = scene
         .db
         .scalar(
-            "SELECT jsonb_build_array(attempts, status, scheduled_for - '2126-01-01T00:00Z') FROM wh_outbox",
+            "SELECT jsonb_build_array(attempts, status, scheduled_for - '2126-01-01T00:00Z') \
+             FROM wh_outbox",
         )
         .await;
     assert_eq!(row, json!([1, 32769, "00:01:00"]));
@@ -425,7 +428,8 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
         }
     );
     assert_eq!(scene.state(new).await, (0, 0));
-    // Eras C and D count the failed recovery. B starts over, and so does E, because it was never settled.
+    // Eras C and D count the failed recovery. B starts over, and so does E, because it was never
+    // settled.
     let counted = matches!(scene.era(), Era::C | Era::D);
     let attempts: i32 = scene
         .db
@@ -555,7 +559,8 @@ async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     publish(&mut scene).await;
     assert_eq!(scene.state(letter).await, (3, 0));
     let settled = format!(
-        "SELECT recovered_at IS NOT NULL AND retried_on_generations = '{{{GENERATION}}}' FROM wh_dead_letters"
+        "SELECT recovered_at IS NOT NULL AND retried_on_generations = '{{{GENERATION}}}' \
+         FROM wh_dead_letters"
     );
     assert!(scene.db.scalar::<bool>(&settled).await);
 }
@@ -755,7 +760,7 @@ async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {
         .db
         .scalar(&format!(
             "SELECT jsonb_build_array(e.version, e.commit_sequence, b.event_data)
-               FROM wh_event_store e JOIN wh_event_body b USING (event_id) WHERE event_id = '{id}'"
+             FROM wh_event_store e JOIN wh_event_body b USING (event_id) WHERE event_id = '{id}'"
         ))
         .await;
     assert_eq!(stored, json!([4, null, {"orderId": 1}]));
@@ -776,8 +781,9 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
     scene
         .db
         .execute(&format!(
-            "UPDATE wh_outbox o SET emission_position = n.emission_position - 1, created_at = n.created_at - interval '30s'
-               FROM wh_outbox n WHERE o.message_id = '{moved}' AND n.message_id = '{next}'"
+            "UPDATE wh_outbox o SET emission_position = n.emission_position - 1,
+               created_at = n.created_at - interval '30s'
+             FROM wh_outbox n WHERE o.message_id = '{moved}' AND n.message_id = '{next}'"
         ))
         .await;
     assert_eq!(scene.order().await, [1, 2, 3, 4]);

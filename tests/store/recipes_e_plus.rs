@@ -51,12 +51,14 @@ impl Scene {
     /// The rows of a query, as an array of arrays.
     async fn rows(&self, query: &str) -> Value {
         let sql = format!(
-            "SELECT COALESCE(jsonb_agg((SELECT jsonb_agg(value) FROM json_each(to_json(q)))), '[]') FROM ({query}) q"
+            "SELECT COALESCE(jsonb_agg((SELECT jsonb_agg(value) \
+             FROM json_each(to_json(q)))), '[]') FROM ({query}) q"
         );
         self.db.scalar(&sql).await
     }
 
-    /// Passes an event to `store_outbox_messages` or `store_inbox_messages`. `fields` overrides the defaults.
+    /// Passes an event to `store_outbox_messages` or `store_inbox_messages`. `fields` overrides the
+    /// defaults.
     async fn store(&self, queue: &str, fields: Value) -> Uuid {
         let event = json!({
             "MessageId": Uuid::now_v7(), "StreamId": self.stream, "MessageType": "Shop.Placed, Shop",
@@ -105,7 +107,7 @@ impl Scene {
     async fn letters(&self, message: Uuid) -> Value {
         self.rows(&format!(
             "SELECT failure_reason, recovery_status, operator_disposition FROM wh_dead_letters
-              WHERE source_id = '{message}' ORDER BY dead_lettered_at"
+             WHERE source_id = '{message}' ORDER BY dead_lettered_at"
         ))
         .await
     }
@@ -114,7 +116,7 @@ impl Scene {
     async fn inbox_state(&self, message: Uuid) -> Value {
         let sql = format!(
             "SELECT status, processed_at IS NOT NULL, split_part(error, ':', 1) FROM wh_inbox_state
-              WHERE message_id = '{message}'"
+             WHERE message_id = '{message}'"
         );
         self.rows(&sql).await[0].take()
     }
@@ -163,15 +165,17 @@ fn resumable() -> Value {
     json!([["G", false, true], ["H", false, true]])
 }
 
-/// Recipe 32: dead-letters a collective item whose handler G has finished and whose handler H has not. Returns the item
-/// and its dead letter.
+/// Recipe 32: dead-letters a collective item whose handler G has finished and whose handler H has
+/// not. Returns the item and its dead letter.
 async fn abandon() -> (Scene, Uuid, Uuid) {
     let mut scene = Scene::new().await;
     let event = scene.event(1).await;
     let item = scene.item(COLLECTIVE, event).await;
     let progress = format!(
-        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed, applied_at)
-         SELECT '{event}', key, gen_random_uuid(), key = 'G', now() FROM unnest(ARRAY['G', 'H']) AS key"
+        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed,
+           applied_at)
+         SELECT '{event}', key, gen_random_uuid(), key = 'G', now()
+           FROM unnest(ARRAY['G', 'H']) AS key"
     );
     scene.db.execute(&progress).await;
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
@@ -247,7 +251,8 @@ async fn an_item_is_late_by_version() {
     for (perspective, event) in [("P", first), ("P", second), ("Q", second)] {
         scene.store_item(perspective, event).await;
     }
-    let cursors = "SELECT status, rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY perspective_name";
+    let cursors = "SELECT status, rewind_trigger_event_id \
+                   FROM wh_perspective_cursors ORDER BY perspective_name";
     assert_eq!(scene.rows(cursors).await, json!([[34, first], [2, null]]));
 }
 
@@ -304,7 +309,8 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
         (json!([[26, 0, 0]]), json!([]))
     );
 
-    let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' FROM wh_stream_lifecycle";
+    let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' \
+                  FROM wh_stream_lifecycle";
     scene.db.execute(policy).await;
     let waiting = scene.store("outbox", json!({})).await;
     assert_eq!(scene.letters(waiting).await, json!([[27, 2, 2]]));
@@ -490,7 +496,8 @@ async fn stage_and_phase_decide_whether_an_instance_works() {
             format!("UPDATE wh_service_instances SET (startup_stage, lifecycle_phase) = ({state})");
         scene.db.execute(&enter).await;
         let answers = "SELECT eligible_for_work, wh_instance_may_claim(i)
-                         FROM wh_service_instances i JOIN wh_instance_startup_stages() USING (instance_id)";
+                       FROM wh_service_instances i JOIN wh_instance_startup_stages()
+                         USING (instance_id)";
         assert_eq!(
             scene.rows(answers).await,
             json!([[eligible, may_claim]]),
@@ -544,7 +551,8 @@ async fn an_expired_map_is_valid_while_its_members_are_alive() {
         let publish = format!(
             "DELETE FROM wh_published_partition_assignment;
              INSERT INTO wh_published_partition_assignment
-             VALUES (true, 'partition-assigner', 1, 1, '{live}', '{{{live},{member}}}', now(), '15s', '{}')",
+             VALUES (true, 'partition-assigner', 1, 1, '{live}', '{{{live},{member}}}', now(),
+               '15s', '{}')",
             time(lease)
         );
         scene.db.execute(&publish).await;
@@ -559,8 +567,10 @@ async fn the_progress_window_keeps_a_role_after_its_lease() {
     let holder = scene.worker.instance();
     let elect = format!(
         "INSERT INTO wh_role_assignments
-             (role, holder_instance_id, epoch, renewed_at, lease_expires_at, progress_window, progress_epoch)
-         VALUES ('maintainer', '{holder}', 3, now() - interval '60s', now() - interval '45s', '2 minutes', 3)"
+             (role, holder_instance_id, epoch, renewed_at, lease_expires_at, progress_window,
+               progress_epoch)
+         VALUES ('maintainer', '{holder}', 3, now() - interval '60s', now() - interval '45s',
+           '2 minutes', 3)"
     );
     scene.db.execute(&elect).await;
     let is_held = format!("SELECT wh_role_is_held('maintainer', '{holder}', 3)");
@@ -584,6 +594,7 @@ async fn an_active_schedule_is_overdue_after_a_minute() {
     let overdue = scene.db.insert(due("-2m", 0)).await;
     scene.db.insert(due("-2m", 1)).await;
     scene.db.insert(due("-30s", 0)).await;
-    let rule = "SELECT schedule_id FROM wh_schedules WHERE status = 0 AND next_fire_at < now() - interval '60s'";
+    let rule = "SELECT schedule_id FROM wh_schedules \
+                WHERE status = 0 AND next_fire_at < now() - interval '60s'";
     assert_eq!(scene.rows(rule).await, json!([[overdue]]));
 }

@@ -1,7 +1,8 @@
 //! One server for all test binaries and processes of a run, found through a file lock.
 //!
-//! `TEST_DATABASE_URL` (a superuser's) names a given server instead. Our own is keyed by what its templates are made
-//! of, so that a changed migration gets a new server, and ends by itself when nobody used it for ten minutes.
+//! `TEST_DATABASE_URL` (a superuser's) names a given server instead. Our own is keyed by what its
+//! templates are made of, so that a changed migration gets a new server, and ends by itself when
+//! nobody used it for ten minutes.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -85,7 +86,8 @@ impl Cluster {
         let _turn = locked(&lock);
         let heartbeat = folder.join("heartbeat");
         if folder.is_dir() {
-            // Touch the heartbeat before looking for a running server, so that the watchdog does not stop it.
+            // Touch the heartbeat before looking for a running server, so that the watchdog does
+            // not stop it.
             File::create(&heartbeat).unwrap();
         }
         let server = Server::attach(&folder)
@@ -182,8 +184,8 @@ impl Cluster {
     }
 }
 
-/// Ensures that PostgreSQL is installed. Almost every test needs it, so the first to miss it prints the fix and ends the
-/// run.
+/// Ensures that PostgreSQL is installed. Almost every test needs it, so the first to miss it prints
+/// the fix and ends the run.
 #[expect(
     clippy::exit,
     reason = "a panic would end one test, and the next would say the same"
@@ -199,7 +201,8 @@ pub fn need_programs() {
     });
 }
 
-/// Returns what `look` finds, installing `packages` first if needed and allowed. Only one process installs at a time.
+/// Returns what `look` finds, installing `packages` first if needed and allowed. Only one process
+/// installs at a time.
 pub fn installed<T>(packages: &[Package], look: impl Fn() -> Result<Option<T>>) -> Result<T> {
     let _turn = locked(&base_folder().join("whizbang-tests-packages.lock"));
     packages::ensure(packages, look, agree)
@@ -234,7 +237,8 @@ impl Drop for Private {
     }
 }
 
-/// Prefers memory if Linux has plenty, because copying a database is much faster there. `TMPDIR` overrides this.
+/// Prefers memory if Linux has plenty, because copying a database is much faster there. `TMPDIR`
+/// overrides this.
 #[cfg(target_os = "linux")]
 fn base_folder() -> PathBuf {
     const PLENTY: u64 = 4 << 30;

@@ -39,7 +39,8 @@ struct Database {
 }
 
 impl Whizbang {
-    /// Runs against `db` as an operator, with exactly the grants that `migrate grants` prints for the configuration.
+    /// Runs against `db` as an operator, with exactly the grants that `migrate grants` prints for
+    /// the configuration.
     pub fn new(db: &TestDatabase) -> Self {
         let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.operator_url());
         program.database = Some(Database {
@@ -50,7 +51,8 @@ impl Whizbang {
         program
     }
 
-    /// Runs as the owner instead. Use it only for commands that an operator may not run, such as `migrate run`.
+    /// Runs as the owner instead. Use it only for commands that an operator may not run, such as
+    /// `migrate run`.
     pub fn by_owner(mut self) -> Self {
         let database = self.database.as_mut().unwrap();
         database.as_owner = true;
@@ -150,7 +152,8 @@ impl Whizbang {
         self.spawn().wait()
     }
 
-    /// Runs it to its end with standard output at `path`, such as /dev/full, instead of in the result.
+    /// Runs it to its end with standard output at `path`, such as /dev/full, instead of in the
+    /// result.
     pub fn run_into(&self, path: &Path) -> Output {
         self.spawn_into(
             std::fs::OpenOptions::new()

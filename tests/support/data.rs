@@ -1,4 +1,5 @@
-//! Plausible default rows for each table. A test changes the columns that it cares about with the methods of [`Row`].
+//! Plausible default rows for each table. A test changes the columns that it cares about with the
+//! methods of [`Row`].
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -25,7 +26,8 @@ impl WorkTable {
     /// All three, in lock order.
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
-    /// The tables whose dead letters this program requeues itself. From era E on, the service does that for the inbox.
+    /// The tables whose dead letters this program requeues itself. From era E on, the service does
+    /// that for the inbox.
     pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
         Self::ALL
             .into_iter()
@@ -100,7 +102,8 @@ impl Row {
         self.set("chain_emitted_at", Value::Null)
     }
 
-    /// A projection row that waits; its event is not in the event store (see [`Row::stored_event`]).
+    /// A projection row that waits; its event is not in the event store (see
+    /// [`Row::stored_event`]).
     pub fn perspective_event() -> Self {
         let columns = json!({
             "stream_id": Uuid::now_v7(), "perspective_name": PERSPECTIVE, "event_id": Uuid::now_v7(),
@@ -109,7 +112,8 @@ impl Row {
         Self::of(&["wh_perspective_events"], "event_work_id", columns)
     }
 
-    /// An event of `stream` that has its commit sequence. The body goes into the table that the era uses for it.
+    /// An event of `stream` that has its commit sequence. The body goes into the table that the era
+    /// uses for it.
     pub fn stored_event(stream: Uuid, version: i32) -> Self {
         let columns = json!({
             "stream_id": stream, "aggregate_id": stream, "aggregate_type": "Shop.Orders.Order",
@@ -200,13 +204,14 @@ impl DeadLetter {
         .destination("orders")
     }
 
-    /// An outbox dead letter without a stream. Every era can replay it, and no other row interferes.
+    /// An outbox dead letter without a stream. Every era can replay it, and no other row
+    /// interferes.
     pub fn alone() -> Row {
         Self::outbox().stream(Uuid::nil())
     }
 
-    /// An outbox dead letter as era E saves it. In that era, [`DeadLetter::outbox`] stands for one from before the
-    /// upgrade.
+    /// An outbox dead letter as era E saves it. In that era, [`DeadLetter::outbox`] stands for one
+    /// from before the upgrade.
     pub fn outbox_of_e() -> Row {
         let envelope = json!({
             "event_data": body(), "metadata": {"hops": 1}, "envelope_type": "MessageEnvelope", "is_event": true,

@@ -54,7 +54,8 @@ impl TestDatabase {
         Self::create(cluster, maintenance, era, &template).await
     }
 
-    /// A database as a release left it: a service in the schema `orders`, and the record of changes to it.
+    /// A database as a release left it: a service in the schema `orders`, and the record of changes
+    /// to it.
     pub async fn released(release: Release) -> Self {
         let cluster = Cluster::shared();
         let mut maintenance = maintenance_of(&cluster).await;
@@ -85,7 +86,8 @@ impl TestDatabase {
         limit::set();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
-        // Without syncing, copying files is faster than logging pages. Before version 15 it is the only strategy.
+        // Without syncing, copying files is faster than logging pages. Before version 15 it is the
+        // only strategy.
         let copied = maintenance
             .server_version_num()
             .is_some_and(|version| version >= 150_000);
@@ -141,7 +143,8 @@ impl TestDatabase {
         self.cluster.tcp_url(&self.name)
     }
 
-    /// Creates an unprivileged role that is dropped with the database. Returns its name and login URL.
+    /// Creates an unprivileged role that is dropped with the database. Returns its name and login
+    /// URL.
     pub async fn create_role(&self) -> (String, String) {
         let role = format!("role_{}", Uuid::now_v7().simple());
         self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'"))
@@ -189,7 +192,8 @@ impl TestDatabase {
         *self.idle.lock().unwrap() = Some((Handle::current().id(), connection));
     }
 
-    /// Runs statements as the owner. If they create or rename objects, the operator gets the printed grants again.
+    /// Runs statements as the owner. If they create or rename objects, the operator gets the
+    /// printed grants again.
     pub async fn execute(&self, sql: &str) {
         let adds_objects = [
             "CREATE TABLE",
@@ -255,7 +259,8 @@ impl TestDatabase {
         let mut digests = BTreeMap::new();
         for table in tables {
             let sql = format!(
-                "SELECT count(*) || ':' || coalesce(md5(string_agg(r::text, E'\\n' ORDER BY r::text)), '') FROM {table} r"
+                "SELECT count(*) || ':' || coalesce(md5(string_agg(r::text, E'\\n' \
+                 ORDER BY r::text)), '') FROM {table} r"
             );
             let digest = sqlx::query_scalar(sqlx::AssertSqlSafe(sql.as_str()))
                 .fetch_one(&mut connection)
@@ -281,7 +286,8 @@ impl Drop for TestDatabase {
             .get_mut()
             .unwrap_or_else(std::sync::PoisonError::into_inner);
         statements.extend(roles.iter().map(|role| format!("DROP ROLE {role}")));
-        // Use a thread, because the test's runtime cannot block. Best effort: the server is temporary anyway.
+        // Use a thread, because the test's runtime cannot block. Best effort: the server is
+        // temporary anyway.
         let _ = std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread()
                 .enable_all()

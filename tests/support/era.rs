@@ -2,7 +2,8 @@
 
 use whizbang::testing::whizbang_schema::Shape;
 
-/// A version of the service's schema, defined by its capabilities (facts §0). A later era compares as greater.
+/// A version of the service's schema, defined by its capabilities (facts §0). A later era compares
+/// as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Era {
     /// No dead letters.
@@ -20,8 +21,8 @@ pub enum Era {
 }
 
 impl Era {
-    /// The recovery_status of a dead letter whose message was requeued. From era E on, it is not marked as recovered
-    /// until the message is processed.
+    /// The recovery_status of a dead letter whose message was requeued. From era E on, it is not
+    /// marked as recovered until the message is processed.
     pub fn status_once_back(self) -> i32 {
         if self >= Self::E { 1 } else { 3 }
     }
@@ -38,7 +39,8 @@ impl Era {
         }
     }
 
-    /// How far the files of `migrations/whizbang` are applied. Eras A and B are made by changing era C.
+    /// How far the files of `migrations/whizbang` are applied. Eras A and B are made by changing
+    /// era C.
     pub fn shape(self) -> Shape {
         match self {
             Self::A | Self::B | Self::C => Shape::C,
@@ -58,7 +60,8 @@ impl Era {
     }
 }
 
-/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+. See [`on_eras!`].
+/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+. See
+/// [`on_eras!`].
 ///
 /// Era E is left out, because it is E+ without positions. See [`on_every_era_and_e!`].
 #[macro_export]
@@ -66,8 +69,8 @@ macro_rules! on_every_era {
     ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($tests)+); };
 }
 
-/// Like [`on_every_era!`], plus era E. Use it for tests that depend on how a message comes back, or on its place in the
-/// stream.
+/// Like [`on_every_era!`], plus era E. Use it for tests that depend on how a message comes back, or
+/// on its place in the stream.
 #[macro_export]
 macro_rules! on_every_era_and_e {
     ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($tests)+); };
@@ -85,15 +88,18 @@ macro_rules! on_era_e {
     ($($tests:tt)+) => { $crate::on_eras!([era_e E, era_e_plus EPlus] $($tests)+); };
 }
 
-/// Turns each `async fn name(db: TestDatabase)` into a test for each listed era, named like `name::era_d`.
+/// Turns each `async fn name(db: TestDatabase)` into a test for each listed era, named like
+/// `name::era_d`.
 ///
-/// - `on_eras!([era_d D, era_e E] one, two)`: `cargo test` runs each function on one era. The first gets the newest era,
-///   the next one the era before it, and so on in a circle. `cargo test -- --ignored` runs the other eras.
-/// - `on_eras!([era_d D, era_e E] always: one, two)`: `cargo test` runs all eras. Use it for quick tests whose assertions
-///   differ between eras.
+/// - `on_eras!([era_d D, era_e E] one, two)`: `cargo test` runs each function on one era. The first
+///   gets the newest era, the next one the era before it, and so on in a circle.
+///   `cargo test -- --ignored` runs the other eras.
+/// - `on_eras!([era_d D, era_e E] always: one, two)`: `cargo test` runs all eras. Use it for quick
+///   tests whose assertions differ between eras.
 /// - `on_eras!([era_d D, era_e E] slow: one, two)`: only `cargo test -- --ignored` runs them.
 ///
-/// List the eras oldest first. The functions stay outside the macro, so that rustfmt and editors see them.
+/// List the eras oldest first. The functions stay outside the macro, so that rustfmt and editors
+/// see them.
 #[macro_export]
 macro_rules! on_eras {
     ([$($test:ident $era:ident),+] always: $($name:ident),+ $(,)?) => {

@@ -1,6 +1,7 @@
 //! The service's inbox chain, which stores received events before they run (facts §4).
 //!
-//! The library calls it from its claim. The test schema's claim doesn't, so the simulated worker does.
+//! The library calls it from its claim. The test schema's claim doesn't, so the simulated worker
+//! does.
 
 use sqlx::PgConnection;
 use uuid::Uuid;
@@ -60,7 +61,8 @@ fn state_table(era: Era) -> &'static str {
 async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<UnstoredEvent> {
     let arrival = if era >= Era::E { "i.received_at," } else { "" };
     let sql = format!(
-        "SELECT i.message_id, i.stream_id, i.flags, i.source_service_id AS origin, i.source_commit_sequence AS origin_sequence
+        "SELECT i.message_id, i.stream_id, i.flags, i.source_service_id AS origin,
+           i.source_commit_sequence AS origin_sequence
          FROM wh_inbox AS i JOIN {} AS s USING (message_id)
          WHERE i.is_event AND i.stream_id IS NOT NULL AND s.processed_at IS NULL
            AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = i.message_id)
@@ -75,7 +77,9 @@ async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<Unstore
 
 /// The event keeps its lease and gets its attempt back.
 async fn wait(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
-    let sql = "UPDATE wh_inbox_state SET failure_reason = 30, error = 'waiting for the stream head', attempts = attempts - 1
+    let sql = "UPDATE wh_inbox_state
+                 SET failure_reason = 30, error = 'waiting for the stream head',
+                 attempts = attempts - 1
                WHERE message_id = $1";
     sqlx::query(sql)
         .bind(event.message_id)
@@ -85,15 +89,17 @@ async fn wait(connection: &mut PgConnection, event: &UnstoredEvent) -> Link {
     Link::Waits
 }
 
-/// The failure reason with which the stream refuses the event: 25 if it is sealed, and 22 if it would mix ephemeral
-/// and permanent events.
+/// The failure reason with which the stream refuses the event: 25 if it is sealed, and 22 if it
+/// would mix ephemeral and permanent events.
 async fn refusal(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -> Option<i32> {
     if era < Era::EPlus {
         return None;
     }
     let sql = "SELECT CASE
-                   WHEN EXISTS (SELECT FROM wh_stream_lifecycle WHERE stream_id = $1 AND sealed_at IS NOT NULL) THEN 25
-                   WHEN EXISTS (SELECT FROM wh_event_store WHERE stream_id = $1 AND flags & 8 <> $2 & 8) THEN 22
+                   WHEN EXISTS (SELECT FROM wh_stream_lifecycle WHERE stream_id = $1
+                     AND sealed_at IS NOT NULL) THEN 25
+                   WHEN EXISTS (SELECT FROM wh_event_store WHERE stream_id = $1
+                     AND flags & 8 <> $2 & 8) THEN 22
                END";
     sqlx::query_scalar(sql)
         .bind(event.stream_id)
@@ -105,11 +111,15 @@ async fn refusal(connection: &mut PgConnection, era: Era, event: &UnstoredEvent)
 
 async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i32) -> Link {
     let sql = "WITH refused AS (
-                   UPDATE wh_inbox_state SET processed_at = now(), status = status | 32768, instance_id = NULL, lease_expiry = NULL
+                   UPDATE wh_inbox_state
+                     SET processed_at = now(), status = status | 32768, instance_id = NULL,
+                     lease_expiry = NULL
                    WHERE message_id = $1
                )
-               INSERT INTO wh_dead_letters (dead_letter_id, source_table, source_id, stream_id, message_type, envelope,
-                                            metadata, failure_reason, error_text, attempts_when_dlq, generation)
+               INSERT INTO wh_dead_letters (dead_letter_id, source_table, source_id, stream_id,
+                 message_type, envelope,
+                                            metadata, failure_reason, error_text,
+                                              attempts_when_dlq, generation)
                SELECT gen_random_uuid(), 'wh_inbox', message_id, stream_id, message_type,
                       jsonb_build_object('event_data', event_data, 'metadata', metadata),
                       metadata, $2, 'the stream refused the event', 0, 'whizbang/event-store-copy'
@@ -131,10 +141,12 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
         ("", "")
     };
     let sql = format!(
-        "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type, scope, flags, version,
+        "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type,
+           scope, flags, version,
                                      origin_service_id, origin_commit_sequence{body_columns})
          SELECT message_id, stream_id, stream_id, 'Stock', message_type, scope, flags,
-                (SELECT coalesce(max(e.version), 0) + 1 FROM wh_event_store AS e WHERE e.stream_id = i.stream_id), $2, $3{body}
+                (SELECT coalesce(max(e.version), 0) + 1 FROM wh_event_store AS e
+                  WHERE e.stream_id = i.stream_id), $2, $3{body}
          FROM wh_inbox AS i WHERE message_id = $1"
     );
     let query = sqlx::query(sqlx::AssertSqlSafe(sql))

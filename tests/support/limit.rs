@@ -1,13 +1,15 @@
 //! Names a hanging test and exits the test binary, so that a run always ends.
 //!
-//! `cargo test` has no timeout. Most waits have their own and fail only their test; this catches the rest.
+//! `cargo test` has no timeout. Most waits have their own and fail only their test; this catches
+//! the rest.
 
 use std::io::Write;
 use std::sync::{Mutex, Once, PoisonError};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
-/// Much longer than any test takes on a busy machine. The shared server ends after the same time without use.
+/// Much longer than any test takes on a busy machine. The shared server ends after the same time
+/// without use.
 const LIMIT: Duration = Duration::from_secs(600);
 
 static RUNNING: Mutex<Vec<Test>> = Mutex::new(Vec::new());
@@ -53,7 +55,8 @@ impl Drop for Watched {
     }
 }
 
-/// Sets the limit for the calling test. The servers and programs of `support` do this for every test that uses them.
+/// Sets the limit for the calling test. The servers and programs of `support` do this for every
+/// test that uses them.
 pub fn set() {
     static WATCH: Once = Once::new();
     WATCH.call_once(|| drop(thread::spawn(watch)));

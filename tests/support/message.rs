@@ -99,7 +99,8 @@ impl Message {
     /// The identity of its row in `table`, if it has one.
     pub async fn identity_in(&self, db: &TestDatabase, table: &str) -> Option<Identity> {
         let sql = format!(
-            "SELECT message_type::text, stream_id, scope ->> 't' AS tenant, is_event, flags FROM {table} WHERE message_id = $1"
+            "SELECT message_type::text, stream_id, scope ->> 't' AS tenant, is_event, flags \
+             FROM {table} WHERE message_id = $1"
         );
         let query = sqlx::query_as(sqlx::AssertSqlSafe(sql)).bind(self.id);
         query.fetch_optional(&mut db.connect().await).await.unwrap()
@@ -167,15 +168,18 @@ impl Message {
         };
 
         let dead_letter = Uuid::now_v7();
-        sqlx::query("SELECT wh_import_dead_letter($1, $2, $3, $4, 'stock', $5, 'MaxDeliveryCountExceeded', NULL, now(), 10, NULL, 'g1')")
-            .bind(dead_letter)
-            .bind(self.id)
-            .bind(how.has_session.then_some(self.stream))
-            .bind(message_type)
-            .bind(self.envelope().to_string())
-            .execute(&mut db.connect().await)
-            .await
-            .unwrap();
+        sqlx::query(
+            "SELECT wh_import_dead_letter($1, $2, $3, $4, 'stock', $5, 'MaxDeliveryCountExceeded', \
+             NULL, now(), 10, NULL, 'g1')",
+        )
+        .bind(dead_letter)
+        .bind(self.id)
+        .bind(how.has_session.then_some(self.stream))
+        .bind(message_type)
+        .bind(self.envelope().to_string())
+        .execute(&mut db.connect().await)
+        .await
+        .unwrap();
         dead_letter
     }
 }

@@ -1,5 +1,6 @@
-//! What the test binaries share: a private server, a database per test and era, whizbang as a process,
-//! rows, a simulated worker, a pooler, a proxy, a terminal, and a limit for tests that hang.
+//! What the test binaries share: a private server, a database per test and era, whizbang as a
+//! process, rows, a simulated worker, a pooler, a proxy, a terminal, and a limit for tests that
+//! hang.
 
 pub mod cluster;
 pub mod command;

@@ -8,10 +8,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::cluster::Cluster;
 use super::command::{Output, Whizbang};
 
-/// The role's name and password. All databases on a server share the role, but each has its own grants.
+/// The role's name and password. All databases on a server share the role, but each has its own
+/// grants.
 pub const OPERATOR: &str = "whizbang_test_operator";
 
-/// Keeps the operator's grants in one database up to date, as a DBA does after a deploy or a change of configuration.
+/// Keeps the operator's grants in one database up to date, as a DBA does after a deploy or a change
+/// of configuration.
 pub struct Grants {
     cluster: Arc<Cluster>,
     database: String,
@@ -37,14 +39,16 @@ impl Grants {
             .clear();
     }
 
-    /// Applies the grants that are printed with this configuration, unless the role has them already.
+    /// Applies the grants that are printed with this configuration, unless the role has them
+    /// already.
     pub fn ensure(&self, config: &str) {
         let has_sql = config.contains("[saga") || config.contains("[invariant");
         let config = if has_sql { config } else { "" };
         let mut applied = self.applied.lock().unwrap_or_else(PoisonError::into_inner);
         if applied.insert(config.to_owned()) {
             let printed = print(&self.cluster, &self.database, config);
-            // Some tests break the configuration or the schema on purpose. Their own command reports that.
+            // Some tests break the configuration or the schema on purpose. Their own command
+            // reports that.
             if printed.status == 0 {
                 psql(&self.cluster, &self.database, &printed.stdout).expect_status(0);
             }

@@ -24,9 +24,9 @@ pub struct Pooler {
 }
 
 impl Pooler {
-    /// Starts PgBouncer in front of the server of `db`. All clients share two server connections, so a client's next
-    /// transaction may get another client's session. The other settings are the defaults, so a client that sends
-    /// unknown startup parameters is refused.
+    /// Starts PgBouncer in front of the server of `db`. All clients share two server connections,
+    /// so a client's next transaction may get another client's session. The other settings are the
+    /// defaults, so a client that sends unknown startup parameters is refused.
     pub fn new(db: &TestDatabase) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let account = Account::for_server().unwrap();

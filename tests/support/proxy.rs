@@ -1,4 +1,5 @@
-//! A loopback TCP proxy in front of the server. It counts round trips, and can freeze or cut the connections.
+//! A loopback TCP proxy in front of the server. It counts round trips, and can freeze or cut the
+//! connections.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
@@ -106,8 +107,8 @@ impl Proxy {
         self.state().cut_after = Some(round_trips);
     }
 
-    /// Forwards the next COMMIT, and then closes that connection instead of forwarding the answer. New connections
-    /// still work.
+    /// Forwards the next COMMIT, and then closes that connection instead of forwarding the answer.
+    /// New connections still work.
     pub fn lose_the_answer_to_commit(&self) {
         self.state().lose_commit = true;
     }

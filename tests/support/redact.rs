@@ -1,6 +1,7 @@
 //! Makes output comparable by replacing values that vary between runs with placeholders.
 
-/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`) and milliseconds (`[duration]`).
+/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`) and milliseconds
+/// (`[duration]`).
 pub fn redact(text: &str) -> String {
     let mut ids: Vec<String> = Vec::new();
     let mut result = String::new();
@@ -37,7 +38,8 @@ pub fn redact(text: &str) -> String {
     result
 }
 
-/// Matches a shape: `h` a hexadecimal digit, `d` a decimal digit, `_` a space or T, everything else itself.
+/// Matches a shape: `h` a hexadecimal digit, `d` a decimal digit, `_` a space or T, everything else
+/// itself.
 fn shape(text: &str, shape: &str) -> bool {
     let bytes = text.as_bytes();
     bytes.len() >= shape.len()
@@ -89,7 +91,8 @@ fn time_length(text: &str) -> Option<usize> {
     ends_word(text, length).then_some(length)
 }
 
-/// Matches only milliseconds and smaller units. Seconds and minutes come from the injected clock, so they are stable.
+/// Matches only milliseconds and smaller units. Seconds and minutes come from the injected clock,
+/// so they are stable.
 fn duration_length(text: &str) -> Option<usize> {
     let mut length = digits(text);
     if length == 0 {
@@ -114,8 +117,8 @@ fn values_that_differ_between_runs_become_placeholders() {
                 2026-11-30 19:18:01+00 took 12.5 ms, 3ms; 10 rows, v1.2ms, 30 s, 2026-11-30";
     assert_eq!(
         redact(text),
-        "id [uuid-1] on test_1 at [time], [uuid-2], [uuid-1], [time] took [duration], [duration]; 10 rows, \
-         v1.2ms, 30 s, 2026-11-30"
+        "id [uuid-1] on test_1 at [time], [uuid-2], [uuid-1], [time] took [duration], [duration]; \
+         10 rows, v1.2ms, 30 s, 2026-11-30"
     );
 }
 

@@ -21,8 +21,8 @@ pub struct Row {
 }
 
 impl Row {
-    /// A row for `tables`. The first table must exist, but an era may lack the others. `key` gets a new time-ordered id
-    /// unless `columns` has one.
+    /// A row for `tables`. The first table must exist, but an era may lack the others. `key` gets a
+    /// new time-ordered id unless `columns` has one.
     pub fn of(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
         let Value::Object(columns) = columns else {
             panic!("columns are an object")
@@ -207,7 +207,8 @@ impl Row {
                 .collect::<Vec<_>>()
                 .join(", ");
             let sql = format!(
-                "INSERT INTO {schema}.{table} ({list}) SELECT {list} FROM jsonb_populate_record(NULL::{schema}.{table}, $1)"
+                "INSERT INTO {schema}.{table} ({list}) SELECT {list} \
+                 FROM jsonb_populate_record(NULL::{schema}.{table}, $1)"
             );
             sqlx::query(sqlx::AssertSqlSafe(sql.as_str()))
                 .bind(Value::Object(self.columns.clone()))
@@ -227,9 +228,11 @@ impl Row {
 async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(String, Vec<String>)> {
     sqlx::query_as(
         "SELECT n.nspname::text, array_agg(a.attname::text ORDER BY a.attnum)
-           FROM pg_attribute AS a JOIN pg_class AS c ON c.oid = a.attrelid JOIN pg_namespace AS n ON n.oid = c.relnamespace
-          WHERE c.relname = $1 AND n.nspname IN ($2, 'public') AND a.attnum > 0 AND NOT a.attisdropped
-          GROUP BY n.nspname ORDER BY n.nspname = $2 DESC LIMIT 1",
+          FROM pg_attribute AS a JOIN pg_class AS c ON c.oid = a.attrelid JOIN pg_namespace AS n
+            ON n.oid = c.relnamespace
+         WHERE c.relname = $1 AND n.nspname IN ($2, 'public') AND a.attnum > 0
+           AND NOT a.attisdropped
+         GROUP BY n.nspname ORDER BY n.nspname = $2 DESC LIMIT 1",
     )
     .bind(table)
     .bind(SCHEMA)
@@ -238,8 +241,8 @@ async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(Strin
     .unwrap()
 }
 
-/// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as `infinity` or an RFC
-/// 3339 time, is returned unchanged.
+/// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as
+/// `infinity` or an RFC 3339 time, is returned unchanged.
 pub fn time(when: &str) -> String {
     let (past, length) = when
         .strip_prefix('-')

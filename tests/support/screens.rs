@@ -1,6 +1,8 @@
-//! Pins what commands print: one snapshot for each test, with the exit code, stdout and stderr of each command.
+//! Pins what commands print: one snapshot for each test, with the exit code, stdout and stderr of
+//! each command.
 //!
-//! After a change of wording, run `INSTA_UPDATE=always cargo test -- --include-ignored` and review the diff.
+//! After a change of wording, run `INSTA_UPDATE=always cargo test -- --include-ignored` and review
+//! the diff.
 
 use std::fmt::Write;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Template databases, one for each era and one for each release. They are built once under the lock, then only copied.
+//! Template databases, one for each era and one for each release. They are built once under the
+//! lock, then only copied.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -47,8 +48,8 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 
 /// Returns the name of a copy of `schema` in which the operator has the printed grants.
 ///
-/// The server outlives a rebuild of whizbang. So each test process prints the grants, and their digest is part of the
-/// name.
+/// The server outlives a rebuild of whizbang. So each test process prints the grants, and their
+/// digest is part of the name.
 async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: &str) -> String {
     let building = format!("{schema}_granting");
     run(
@@ -174,8 +175,10 @@ async fn fill(connection: &mut PgConnection, era: Era) {
     }
     migrate::apply(connection).await.unwrap();
     // The default message type is an event that another service's projection follows.
-    let follow = "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
-        VALUES ('Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts', 'perspective', 'Catalogue', 'catalogue')";
+    let follow = "INSERT INTO wh_message_associations (message_type, association_type, target_name,
+                    service_name)
+                  VALUES ('Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts',
+                    'perspective', 'Catalogue', 'catalogue')";
     run(connection, follow).await;
 }
 
@@ -192,8 +195,9 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
     GzDecoder::new(File::open(dump).unwrap())
         .read_to_string(&mut script)
         .unwrap();
-    // Older releases of psql do not know the first two commands, which only guard against what a dump may smuggle in. How
-    // values are compressed is the server's business, and some servers are built without lz4.
+    // Older releases of psql do not know the first two commands, which only guard against what a
+    // dump may smuggle in. How values are compressed is the server's business, and some servers are
+    // built without lz4.
     let not_everywhere = ["\\restrict ", "\\unrestrict ", "SET COMPRESSION lz4"];
     let lines = script
         .split_inclusive('\n')

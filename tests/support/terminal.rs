@@ -169,7 +169,8 @@ impl Terminal {
         self.wait_for(text, |screen| screen.contains(text));
     }
 
-    /// Waits until the screen meets a condition, and returns its text. Fails the test after 30 seconds.
+    /// Waits until the screen meets a condition, and returns its text. Fails the test after 30
+    /// seconds.
     #[track_caller]
     pub fn wait_for(&self, what: &str, condition: impl Fn(&str) -> bool) -> String {
         let (screen, changed) = &*self.screen;
@@ -233,7 +234,8 @@ impl Terminal {
         self.send(&format!("{line}\r"));
     }
 
-    /// Waits for whizbang's end. `stdout` is the whole transcript, with `\r\n` as `\n`; `stderr` is empty.
+    /// Waits for whizbang's end. `stdout` is the whole transcript, with `\r\n` as `\n`; `stderr` is
+    /// empty.
     #[track_caller]
     pub fn finish(mut self) -> Output {
         let end = Instant::now() + LIMIT;
@@ -273,7 +275,8 @@ fn talks_with_a_program_that_asks() {
     let mut command = Command::new("sh");
     command.args([
         "-c",
-        "test -t 0 && test -t 1 && test -t 2 && printf 'name? ' && read name && echo \"<$name>\"; exit 3",
+        "test -t 0 && test -t 1 && test -t 2 && printf 'name? ' && read name && echo \"<$name>\"; \
+         exit 3",
     ]);
     let mut terminal = Terminal::spawn(command, String::new(), (24, 80));
     terminal.expect("name? ");

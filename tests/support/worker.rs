@@ -1,5 +1,5 @@
-//! A simulated service instance that does what a test tells it to. Use it only on a test's own database, because it
-//! registers as an instance and uses up attempts (facts §3.3).
+//! A simulated service instance that does what a test tells it to. Use it only on a test's own
+//! database, because it registers as an instance and uses up attempts (facts §3.3).
 
 use std::ops::{Deref, DerefMut};
 
@@ -57,7 +57,8 @@ impl Worker {
     async fn beat(&mut self, when: &str) {
         let instance = self.instance();
         sqlx::query(
-            "UPDATE wh_service_instances SET last_heartbeat_at = $2::timestamptz WHERE instance_id = $1",
+            "UPDATE wh_service_instances SET last_heartbeat_at = $2::timestamptz \
+             WHERE instance_id = $1",
         )
         .bind(instance)
         .bind(time(when))
@@ -106,8 +107,8 @@ impl Worker {
         self.0.dead_letter(known(table), id, error).await.unwrap()
     }
 
-    /// Claims rows of a table. Those past the cap become dead letters without running, and `step` decides about each of
-    /// the others. Returns the rows that ran, in order.
+    /// Claims rows of a table. Those past the cap become dead letters without running, and `step`
+    /// decides about each of the others. Returns the rows that ran, in order.
     pub async fn round(
         &mut self,
         table: WorkTable,
@@ -144,7 +145,8 @@ impl Worker {
         self.0.recover_due(limit).await.unwrap()
     }
 
-    /// Simulates a crash: the leases stay, the heartbeat becomes an hour old, and the connection is closed.
+    /// Simulates a crash: the leases stay, the heartbeat becomes an hour old, and the connection is
+    /// closed.
     pub async fn vanish(mut self) -> Uuid {
         self.beat("-1h").await;
         let instance = self.instance();

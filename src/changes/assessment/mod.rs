@@ -1,4 +1,5 @@
-//! Assesses a change before it is made: how many items there are, of which kinds, and with which objections.
+//! Assesses a change before it is made: how many items there are, of which kinds, and with which
+//! objections.
 
 mod summary;
 
@@ -43,7 +44,8 @@ pub(super) struct Assessment {
     ready_letters: BTreeSet<Uuid>,
     /// Descriptions by id, if the items are few or were named.
     subjects: BTreeMap<String, Subject>,
-    /// The members grouped by table, reason, type and error, with the numbers of streams and canary messages.
+    /// The members grouped by table, reason, type and error, with the numbers of streams and canary
+    /// messages.
     common: Vec<Group>,
     /// The error text of each signature in `common`.
     errors: BTreeMap<String, String>,
@@ -93,8 +95,8 @@ pub(super) struct JudgeOptions<'a> {
     pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a Trial,
-    /// Whether a prompt about a single item follows, where a yes can override some objections. For several items, a yes
-    /// equals `--yes`.
+    /// Whether a prompt about a single item follows, where a yes can override some objections. For
+    /// several items, a yes equals `--yes`.
     pub asked: bool,
 }
 
@@ -261,8 +263,8 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Counts the matches without judging them, for sessions that cannot write a plan. Returns `None` for members that
-    /// cannot be counted this way.
+    /// Counts the matches without judging them, for sessions that cannot write a plan. Returns
+    /// `None` for members that cannot be counted this way.
     pub async fn counted(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Self>> {
         let common = match (bulk::kinds_of(tx, members).await?, members) {
             (Some(kinds), _) => grouped(&kinds, 0),
@@ -345,7 +347,8 @@ impl Assessment {
             }
             if outcome.result == ItemResult::Done {
                 self.ready_letters.extend(item.dead_letter_id());
-                // An operator who overrides with a flag gets the same explanation as one who is prompted.
+                // An operator who overrides with a flag gets the same explanation as one who is
+                // prompted.
                 let allowed: Vec<String> = item
                     .overridden(overrides)
                     .map(|found| found.message.clone())
@@ -409,7 +412,8 @@ impl Assessment {
         self.ready_at_most() + self.with_a_yes.0
     }
 
-    /// The totals for the prompt: how many items are ready, how many need a yes and why, and how many stay unchanged.
+    /// The totals for the prompt: how many items are ready, how many need a yes and why, and how
+    /// many stay unchanged.
     pub fn numbers(&self, past: &str) -> String {
         let (allowed, why) = &self.with_a_yes;
         let anyway = self.ready_at_most();
@@ -517,8 +521,8 @@ fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'sta
     }
 }
 
-/// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is only the total
-/// `members`.
+/// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is
+/// only the total `members`.
 fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
     if kinds.is_empty() {
         return vec![Group::new("all", "", members)];

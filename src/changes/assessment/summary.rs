@@ -44,7 +44,8 @@ impl Assessment {
             .collect()
     }
 
-    /// Says why items would be skipped, the most frequent reason first. An item can have several reasons.
+    /// Says why items would be skipped, the most frequent reason first. An item can have several
+    /// reasons.
     pub fn skip_reasons(&self, all: bool) -> Vec<String> {
         let objections = self.objections.iter().map(|((_, flag), (count, example))| {
             (

@@ -25,8 +25,8 @@ const PAUSE: Duration = Duration::from_millis(300);
 
 /// Applies the pending items of an operation. Other sessions may do so at the same time.
 ///
-/// Fails with a conflict (6) if the operation has ended or rows stay locked. After any error, committed chunks stay and
-/// the operation can be resumed.
+/// Fails with a conflict (6) if the operation has ended or rows stay locked. After any error,
+/// committed chunks stay and the operation can be resumed.
 pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
@@ -125,7 +125,8 @@ pub(super) struct Chunks<'a> {
 }
 
 impl Chunks<'_> {
-    /// Applies the next chunk within `window`, if there is one, and adds its warnings once it is committed.
+    /// Applies the next chunk within `window`, if there is one, and adds its warnings once it is
+    /// committed.
     pub async fn apply_next(
         &self,
         store: &mut Store,
@@ -207,7 +208,8 @@ async fn do_chunks(
             }
             // Start over, because rows that were locked may be free now.
             Ok(None) if std::mem::take(&mut moved) => from = i32::MIN,
-            // A deploy may have changed the schema after the chunk had read the catalog. The next try reads it again.
+            // A deploy may have changed the schema after the chunk had read the catalog. The next
+            // try reads it again.
             Err(error) if error.status() == ExitStatus::Schema && tries == 0 => tries += 1,
             other => {
                 from = i32::MIN;
@@ -221,7 +223,8 @@ async fn do_chunks(
                         "another session is working on the remaining items",
                     ),
                 };
-                // A worker or another operator holds locks. A session that shares the operation may have finished it.
+                // A worker or another operator holds locks. A session that shares the operation may
+                // have finished it.
                 let now = current_totals(context, operation).await?;
                 tries = if now == tally { tries + 1 } else { 0 };
                 tally = now;

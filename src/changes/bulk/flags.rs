@@ -13,14 +13,15 @@ pub struct BulkFlags {
     /// Save the change as a plan to run later with `operation apply`
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     pub plan_only: bool,
-    /// Hold the dead letters until the operation comes to them; only a replay takes them away from the service.
+    /// Hold the dead letters until the operation comes to them; only a replay takes them away from
+    /// the service.
     #[arg(skip)]
     pub reserve: bool,
     /// Do nothing if more than N items match
     #[arg(long, value_name = "N")]
     pub max_items: Option<u64>,
-    /// Number of items to change per transaction [default: 500; replay: 2000 if the outbox has no index by
-    /// stream]
+    /// Number of items to change per transaction [default: 500; replay: 2000 if the outbox has no
+    /// index by stream]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub chunk: Option<u32>,
     /// Rate limits and stop conditions

@@ -1,10 +1,11 @@
-//! Operations that are too large for one transaction. Their members are frozen in a plan and changed in chunks.
+//! Operations that are too large for one transaction. Their members are frozen in a plan and
+//! changed in chunks.
 //!
-//! `operation apply` rebuilds the verb from the recorded `parameters()` and `overrides()`, so these must hold all that it
-//! needs.
+//! `operation apply` rebuilds the verb from the recorded `parameters()` and `overrides()`, so these
+//! must hold all that it needs.
 //!
-//! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members, the rows of the
-//! service, the row of the operation, the end of the audit chain.
+//! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members,
+//! the rows of the service, the row of the operation, the end of the audit chain.
 
 mod chunks;
 pub mod flags;

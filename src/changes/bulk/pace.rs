@@ -47,8 +47,8 @@ pub struct PaceFlags {
     /// Stop if more than this percentage of the items changed after planning
     #[arg(long, value_name = "P%", value_parser = parse_percent)]
     max_drift: Option<u32>,
-    /// Start with N messages from different streams and errors, and continue once they are processed or
-    /// fail again
+    /// Start with N messages from different streams and errors, and continue once they are
+    /// processed or fail again
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     canary: Option<u32>,
     /// Stop if the canary takes longer than this [default: 5m]
@@ -87,7 +87,8 @@ pub fn lets_run(action: Action) -> bool {
 }
 
 impl PaceFlags {
-    /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs no messages.
+    /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
+    /// no messages.
     pub fn pace(&self, action: Action, recorded: &Value) -> Result<Pace> {
         let recorded = Pace::recorded(recorded);
         let canary = if self.no_canary {
@@ -113,7 +114,8 @@ impl PaceFlags {
         Ok(pace)
     }
 
-    /// Whether a limit is below `count`, so that these items must not be changed in one transaction.
+    /// Whether a limit is below `count`, so that these items must not be changed in one
+    /// transaction.
     pub fn holds_back(&self, count: usize) -> bool {
         [self.canary, self.rate, self.max_waiting]
             .into_iter()
@@ -135,7 +137,8 @@ impl PaceFlags {
             .filter_map(|(flag, given)| given.then_some(flag))
     }
 
-    /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded by mistake.
+    /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded
+    /// by mistake.
     pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
         let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
         if !many || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
@@ -161,7 +164,8 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// Whether back-pressure is on. Chunks must then stay small, so that little is added between two checks.
+    /// Whether back-pressure is on. Chunks must then stay small, so that little is added between
+    /// two checks.
     pub fn pauses(&self) -> bool {
         self.max_waiting.is_some()
     }
@@ -239,15 +243,16 @@ pub struct Pacer {
     passed: bool,
     /// The current canary is below this ordinal.
     ///
-    /// Canaries that failed before this run have higher ordinals. The operator has presumably fixed something since,
-    /// and only fresh messages can prove that.
+    /// Canaries that failed before this run have higher ordinals. The operator has presumably fixed
+    /// something since, and only fresh messages can prove that.
     below: i32,
     /// Whether a new canary runs although the operation has already got past an earlier one.
     repeats_canary: bool,
-    /// How many messages had failed again, and how many were no longer waiting, when this run began. They do not count
-    /// towards its failure rate.
+    /// How many messages had failed again, and how many were no longer waiting, when this run
+    /// began. They do not count towards its failure rate.
     baseline: Option<(usize, usize)>,
-    /// How many items were skipped or failed before this run. The operator who resumes knows about them.
+    /// How many items were skipped or failed before this run. The operator who resumes knows about
+    /// them.
     not_done_before: Option<u64>,
     /// Whether a runner continues this without anybody having seen what went wrong before.
     is_takeover: bool,
@@ -279,7 +284,8 @@ impl Pacer {
         }
     }
 
-    /// Waits until the next chunk may begin. Returns its maximum size, and the ordinal that its items must stay below.
+    /// Waits until the next chunk may begin. Returns its maximum size, and the ordinal that its
+    /// items must stay below.
     pub async fn next(
         &mut self,
         context: &mut Context<'_>,
@@ -336,8 +342,8 @@ impl Pacer {
         }))
     }
 
-    /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next chunk while the
-    /// canary has items left, and `None` once it has passed.
+    /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next
+    /// chunk while the canary has items left, and `None` once it has passed.
     async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
         let operation = self.operation;
         let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);
@@ -349,7 +355,8 @@ impl Pacer {
                 .read_bare(async |tx| bulk::canary(tx, operation, below).await)
                 .await?;
             if std::mem::take(&mut self.pace.new_canary) {
-                // After a takeover, the latest canary may be this run's own, so it still has to be judged.
+                // After a takeover, the latest canary may be this run's own, so it still has to be
+                // judged.
                 self.below = if self.is_takeover { 0 } else { canary.first };
                 self.repeats_canary = canary.passed;
                 continue;
@@ -388,7 +395,8 @@ impl Pacer {
                 };
                 self.below = first.ordinal;
                 context.console.note(&format!(
-                    "canary: {refailed} of {} messages failed again last time; starting with different ones",
+                    "canary: {refailed} of {} messages failed again last time; starting with \
+                     different ones",
                     became.len()
                 ));
                 continue;
@@ -405,8 +413,8 @@ impl Pacer {
             }
             let begun = *since.get_or_insert_with(|| {
                 context.console.note(&format!(
-                    "canary: running {} first; the rest follow once the canary is processed or fails \
-                     again (timeout: {})",
+                    "canary: running {} first; the rest follow once the canary is processed or \
+                     fails again (timeout: {})",
                     canary.done,
                     humantime::format_duration(wait)
                 ));
@@ -465,7 +473,8 @@ impl Pacer {
         let most = self.pace.refailure()? as usize;
         (of >= at_least && refailed * 100 > of * most).then(|| {
             Stop::of(format!(
-                "{refailed} of {of} messages failed again, which exceeds {most}% (--stop-on-refailure)"
+                "{refailed} of {of} messages failed again, which exceeds {most}% \
+                 (--stop-on-refailure)"
             ))
         })
     }

@@ -1,4 +1,5 @@
-//! A second connection that applies part of an operation concurrently, just as another operator could.
+//! A second connection that applies part of an operation concurrently, just as another operator
+//! could.
 //!
 //! The connections work on different streams, so they contend only for the end of the audit chain.
 
@@ -43,7 +44,8 @@ impl SecondConnection {
 
     /// Applies the second half of the pending items.
     ///
-    /// Errors are ignored, because the first connection eventually reaches everything that is still pending.
+    /// Errors are ignored, because the first connection eventually reaches everything that is still
+    /// pending.
     pub async fn run(&self, mut store: Store, chunks: &Chunks<'_>, tally: Tally) -> Warnings {
         let mut warnings = Warnings::default();
         if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
@@ -67,8 +69,8 @@ impl SecondConnection {
             self.chunk_done.notify_one();
             let worked = begun.elapsed();
             let lately = worked.max(IDLE_AFTER);
-            // Leave most of the time to the service's workers. On two cores they would otherwise lose a quarter of
-            // their throughput.
+            // Leave most of the time to the service's workers. On two cores they would otherwise
+            // lose a quarter of their throughput.
             if store
                 .read_bare(async |tx| instances::others_work(tx, lately).await)
                 .await

@@ -103,8 +103,8 @@ const COLUMNS: &[Field<ItemRow>] = &[
 const TOTALS: &[(&str, &str)] = &[
     (
         "operation_id",
-        "the operation id in the audit log (not in a preview); null if there were no items, because \
-         nothing is logged then",
+        "the operation id in the audit log (not in a preview); null if there were no items, \
+         because nothing is logged then",
     ),
     ("action", "the requested action"),
     ("overrides", "override flags in effect"),
@@ -144,38 +144,56 @@ pub static PLAN: Kind<PlanRow> = Kind {
     version: 1,
     doc: "A group of items in a planned change",
     columns: &[
-        Column::new("operation_id", "the id of the planned operation; null if the plan is not saved")
-            .wide()
-            .shows(|row| row.operation.into()),
+        Column::new(
+            "operation_id",
+            "the id of the planned operation; null if the plan is not saved",
+        )
+        .wide()
+        .shows(|row| row.operation.into()),
         Column::new(
             "by",
             "all, table, reason, type, canary (changed first), streams, signature, objection (why \
              items would be skipped), warning, would be done, or sample",
         )
         .shows(|row| row.group.by.into()),
-        Column::new("value", "the value the group shares, such as a table, reason or objection code")
-            .shows(|row| row.group.value.as_str().into()),
-        Column::new("count", "number of items").right().shows(|row| row.group.span.count.into()),
+        Column::new(
+            "value",
+            "the value the group shares, such as a table, reason or objection code",
+        )
+        .shows(|row| row.group.value.as_str().into()),
+        Column::new("count", "number of items")
+            .right()
+            .shows(|row| row.group.span.count.into()),
         Column::new(
             "at_least",
-            "whether the count is a lower bound, because not all items were checked before the timeout",
+            "whether the count is a lower bound, because not all items were checked before the \
+             timeout",
         )
         .shows(|row| row.group.at_least.into()),
-        Column::new("oldest_at", "when the oldest item was dead-lettered or stored")
-            .shows(|row| row.group.span.oldest_at.into()),
-        Column::new("newest_at", "when the newest item was dead-lettered or stored")
-            .shows(|row| row.group.span.newest_at.into()),
+        Column::new(
+            "oldest_at",
+            "when the oldest item was dead-lettered or stored",
+        )
+        .shows(|row| row.group.span.oldest_at.into()),
+        Column::new(
+            "newest_at",
+            "when the newest item was dead-lettered or stored",
+        )
+        .shows(|row| row.group.span.newest_at.into()),
     ],
     id: "operation_id",
     shape: Shape::List,
     summary: &[
-        ("operation_id", "the id of the planned operation; null if the plan is not saved"),
+        (
+            "operation_id",
+            "the id of the planned operation; null if the plan is not saved",
+        ),
         ("action", "the requested action"),
         ("matched", "items"),
         (
             "digest",
-            "digest of the action, parameters and items, equal for identical plans; null if the items \
-             were only counted",
+            "digest of the action, parameters and items, equal for identical plans; null if the \
+             items were only counted",
         ),
         ("judged", "items checked individually before the timeout"),
         ("ready", "checked items that would be changed"),
@@ -209,7 +227,8 @@ pub static RESULTS: Kind<ResultRow> = Kind {
     summary: &[
         (
             "operation_id",
-            "the operation id in the audit log; null if nothing was selected (empty operations aren't logged)",
+            "the operation id in the audit log; null if nothing was selected (empty operations \
+             aren't logged)",
         ),
         ("action", "the requested action"),
         ("matched", "items: done + skipped + failed + pending"),
@@ -225,7 +244,8 @@ pub static RESULTS: Kind<ResultRow> = Kind {
         ("pending", "items remaining"),
         (
             "warnings",
-            "warnings about the items just changed, each with a count, the first id and a message; otherwise null",
+            "warnings about the items just changed, each with a count, the first id and a message; \
+             otherwise null",
         ),
     ],
 };

@@ -1,4 +1,5 @@
-//! Prints a change, before and after it is made. Only this module knows the released output formats.
+//! Prints a change, before and after it is made. Only this module knows the released output
+//! formats.
 
 mod kinds;
 mod preview;
@@ -39,7 +40,8 @@ fn lists_items(assessment: &Assessment, wide: bool) -> bool {
 
 /// Whether to list the items of a result one by one.
 ///
-/// Machine formats and `--columns` keep the shapes of version 0.1.0, which differ between ids (`named`) and filters.
+/// Machine formats and `--columns` keep the shapes of version 0.1.0, which differ between ids
+/// (`named`) and filters.
 fn one_by_one(layout: &Layout, named: bool, items: usize) -> bool {
     if is_for_people(layout) {
         items <= FEW
@@ -167,7 +169,8 @@ impl<'a> ItemReport<'a> {
         }
     }
 
-    /// Prints a result item by item, or in groups if there are many. `named` means that ids selected the items.
+    /// Prints a result item by item, or in groups if there are many. `named` means that ids
+    /// selected the items.
     pub fn print_or_summarize(&self, context: &mut Context<'_>, named: bool) -> Result<Conclusion> {
         let Self {
             action, settled, ..
@@ -186,8 +189,8 @@ impl<'a> ItemReport<'a> {
         report_run(context, run, &Warnings::of(&settled.outcomes))
     }
 
-    /// If standard output fails, the notes still go to standard error, and the error (74) says whether the change was
-    /// made.
+    /// If standard output fails, the notes still go to standard error, and the error (74) says
+    /// whether the change was made.
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let Self {
             action,
@@ -292,8 +295,8 @@ pub(super) struct RunResults {
 
 /// Prints the results of an operation, and the warnings about the items that this run changed.
 ///
-/// People get sentences about what was skipped instead of a table. The notes go to standard error even if standard
-/// output fails.
+/// People get sentences about what was skipped instead of a table. The notes go to standard error
+/// even if standard output fails.
 pub(super) fn report_run(
     context: &mut Context<'_>,
     run: RunResults,
@@ -372,7 +375,8 @@ pub async fn report_recorded(
     written
 }
 
-/// Counts the items that were handed to the service as pending, because for the operator they are not done yet.
+/// Counts the items that were handed to the service as pending, because for the operator they are
+/// not done yet.
 fn count_handed_over_as_pending(ended: &mut [ResultGroup], tally: Tally) -> Tally {
     let mut handed_over = 0;
     for ended in ended
@@ -398,7 +402,8 @@ fn subtotals(ended: &[ResultGroup]) -> Subtotals {
     )
 }
 
-/// Groups outcomes by result and code, in the same order as the record. `by_reason` also groups by message.
+/// Groups outcomes by result and code, in the same order as the record. `by_reason` also groups by
+/// message.
 fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
     let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, Example)> = BTreeMap::new();
     for outcome in outcomes {

@@ -113,7 +113,8 @@ impl Change<'_> {
             .await
     }
 
-    /// Applies all claims in this transaction, or leaves them all if a locked row has to be deferred.
+    /// Applies all claims in this transaction, or leaves them all if a locked row has to be
+    /// deferred.
     pub(super) async fn change_claims<T: Default>(
         &self,
         tx: &mut AuditedTx<'_>,

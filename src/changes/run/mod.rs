@@ -1,16 +1,22 @@
-//! One path for every change, of one message or of forty thousand: select, assess, approve, apply, report.
+//! One path for every change, of one message or of forty thousand: select, assess, approve, apply,
+//! report.
 //!
-//! A change that fits into one transaction gets one audit record. A larger one, or one that needs a plan because of a
-//! flag or an approval, is stored as an operation and applied in chunks. No lock is held during a prompt.
+//! A change that fits into one transaction gets one audit record. A larger one, or one that needs a
+//! plan because of a flag or an approval, is stored as an operation and applied in chunks. No lock
+//! is held during a prompt.
 //!
-//! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different question:
+//! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different
+//! question:
 //!
-//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this step, unless `--max-drift` needs a baseline.
-//!    A stored plan then plans only its first member, to resolve the options that are recorded.
-//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale by now, because a
-//!    prompt can stay open for any time. Only this plan is applied, so this step is never skipped.
+//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this step, unless
+//!    `--max-drift` needs a baseline. A stored plan then plans only its first member, to resolve
+//!    the options that are recorded.
+//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale
+//!    by now, because a prompt can stay open for any time. Only this plan is applied, so this step
+//!    is never skipped.
 //!
-//! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a trial, and then step 1.
+//! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a
+//! trial, and then step 1.
 
 mod consent;
 mod direct;
@@ -66,8 +72,8 @@ struct Change<'a> {
 
 /// Runs a change from selection to exit code.
 ///
-/// Fails if approval is missing (5) or the number of items is unexpected (6). An output error (74) says whether the
-/// change was made.
+/// Fails if approval is missing (5) or the number of items is unexpected (6). An output error (74)
+/// says whether the change was made.
 pub async fn run(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
@@ -81,8 +87,8 @@ pub async fn run(
         return change.report_no_ids(context);
     }
 
-    // Usage errors are normally reported before a missing approval. But counting and assessing the matches of a filter
-    // is slow, so a run that cannot be approved fails first.
+    // Usage errors are normally reported before a missing approval. But counting and assessing the
+    // matches of a filter is slow, so a run that cannot be approved fails first.
     if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive()
     {
         return Err(agree::missing(change.action()));

@@ -87,7 +87,8 @@ impl Change<'_> {
         StoredPlan::of(context.store.operate(&self.request, mode, plan).await?)
     }
 
-    /// Assesses the `count` selected members, and records the options from which the verb can be rebuilt.
+    /// Assesses the `count` selected members, and records the options from which the verb can be
+    /// rebuilt.
     pub(super) async fn propose(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -96,7 +97,8 @@ impl Change<'_> {
         progress: &Progress,
     ) -> Result<Proposal> {
         let service = tx.capabilities().service.clone();
-        // Chunks know nothing of the preview, so what it showed as refused must stay out of the plan.
+        // Chunks know nothing of the preview, so what it showed as refused must stay out of the
+        // plan.
         if let Some(confirmed) = &self.confirmed {
             self.left_out
                 .set(drop_members(tx, &confirmed.refused).await?);
@@ -113,7 +115,8 @@ impl Change<'_> {
             Some(count) => choose_canary(tx, count).await?,
             None => 0,
         };
-        // With `--yes` nothing is shown, so the items are judged only as a baseline for `--max-drift`.
+        // With `--yes` nothing is shown, so the items are judged only as a baseline for
+        // `--max-drift`.
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
             let members = &self.chosen.members;
             let assessment =
@@ -147,7 +150,8 @@ impl Change<'_> {
         })
     }
 
-    /// Applies a stored plan once it has the approvals that it needs. Without `consent`, the operator is asked first.
+    /// Applies a stored plan once it has the approvals that it needs. Without `consent`, the
+    /// operator is asked first.
     pub(super) async fn apply_plan(
         &self,
         context: &mut Context<'_>,

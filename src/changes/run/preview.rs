@@ -67,7 +67,8 @@ impl Change<'_> {
         }
         if context.is_requester() {
             context.console.note(
-                "Requesters can't do a trial run. The runner decides whether the change needs approval.",
+                "Requesters can't do a trial run. The runner decides whether the change needs \
+                 approval.",
             );
         }
         Ok(conclusion)
@@ -88,7 +89,8 @@ impl Change<'_> {
             .note(&format!("The plan was saved but not applied yet. {next}"));
     }
 
-    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would follow it.
+    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
+    /// follow it.
     async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
         let first = self.try_once(context, Glass::Intact).await;
         if !matches!(first, Ok(Begun::NeedsApprover(_))) {
@@ -160,8 +162,8 @@ impl Change<'_> {
         trial.conclude(context.console, &assessment.requirements(), &approval, also);
     }
 
-    /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot write the members of
-    /// a plan.
+    /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot
+    /// write the members of a plan.
     async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<Conclusion> {
         let counted = context
             .store
@@ -197,7 +199,8 @@ impl Change<'_> {
     }
 }
 
-/// Whether a plan could not be written because a privilege or our schema is missing, or the server is read-only.
+/// Whether a plan could not be written because a privilege or our schema is missing, or the server
+/// is read-only.
 fn cannot_write_plan(error: &Error) -> bool {
     matches!(error.status(), ExitStatus::Forbidden | ExitStatus::Schema)
 }

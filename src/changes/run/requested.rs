@@ -1,4 +1,5 @@
-//! A change by a role that can't write: a read-only preview and the usual prompt, then a request to a runner.
+//! A change by a role that can't write: a read-only preview and the usual prompt, then a request to
+//! a runner.
 
 use uuid::Uuid;
 

@@ -1,4 +1,5 @@
-//! Applies the replay's guard for closed sagas to handovers, because the service's own recovery has none.
+//! Applies the replay's guard for closed sagas to handovers, because the service's own recovery has
+//! none.
 
 use uuid::Uuid;
 
@@ -28,7 +29,8 @@ impl ClosedSagas {
 
     /// Objects to handing over messages of closed sagas.
     ///
-    /// An unreadable saga is an error, unless closed sagas are included; then it is reported as unknown.
+    /// An unreadable saga is an error, unless closed sagas are included; then it is reported as
+    /// unknown.
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,

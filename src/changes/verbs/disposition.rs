@@ -1,5 +1,5 @@
-//! Code shared by the verbs that decide about dead letters: finding and locking them, common guards, and applying a
-//! decision.
+//! Code shared by the verbs that decide about dead letters: finding and locking them, common
+//! guards, and applying a decision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,10 +76,11 @@ impl Author {
     }
 }
 
-/// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead letter.
+/// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
+/// letter.
 ///
-/// Unless `recovered` is set, a dead letter gets an objection if it was recovered or its message is back in a work
-/// table.
+/// Unless `recovered` is set, a dead letter gets an objection if it was recovered or its message is
+/// back in a work table.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -117,8 +118,9 @@ pub async fn find(
     Ok(planned)
 }
 
-/// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The service would run
-/// the message anyway, and would lose the link that it needs to mark the dead letter as recovered (facts §6.31).
+/// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The
+/// service would run the message anyway, and would lose the link that it needs to mark the dead
+/// letter as recovered (facts §6.31).
 async fn object_to_linked(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<ResolvedLetter>],
@@ -132,7 +134,8 @@ async fn object_to_linked(
         if back.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
-                "its message is back in the {table} and will run from there; use {} to dead-letter it again",
+                "its message is back in the {table} and will run from there; use {} to dead-letter \
+                 it again",
                 command!("promote {}", letter.source_id)
             );
             item.objections.push(Objection::new("in-queue", message));
@@ -165,8 +168,8 @@ fn leave_out_settled(found: &mut Vec<ResolvedLetter>) {
     });
 }
 
-/// Picks the dead letter with this id, or else the message's only unrecovered one. If all are recovered, it picks the
-/// newest.
+/// Picks the dead letter with this id, or else the message's only unrecovered one. If all are
+/// recovered, it picks the newest.
 fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<ResolvedLetter> {
     if let Some(odd) = named.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
@@ -229,7 +232,8 @@ pub fn unreadable<F>(named: Uuid, odd: &UnreadableLetter) -> Planned<F> {
     Planned::unreadable(named, target, &odd.why)
 }
 
-/// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows if there are several.
+/// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows
+/// if there are several.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
     let mut named = dead_letters::named(tx, ids).await?;
     let recovery = tx.capabilities().recovery();

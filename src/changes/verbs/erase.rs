@@ -28,7 +28,9 @@ impl Verb for Erasing {
         tx.capabilities().require_erasure()?;
         let purged = erasure::leftovers(tx, Some(ids)).await?;
         let mut warnings = vec![
-            "this can't be undone and no copy is kept; ids, reasons and command lines remain in the audit log".to_owned(),
+            "this can't be undone and no copy is kept; ids, reasons and command lines remain in \
+             the audit log"
+                .to_owned(),
         ];
         if tx.capabilities().dead_letters_left_in_public {
             warnings.push(
@@ -40,7 +42,8 @@ impl Verb for Erasing {
             let objection = match left {
                 None => Some(Objection::new(
                     "not-purged",
-                    "the stream has not been purged; run `streams purge` in the library's .NET tool first",
+                    "the stream has not been purged; run `streams purge` in the library's .NET \
+                     tool first",
                 )),
                 Some(Leftovers {
                     dead_letters: 0,
@@ -87,7 +90,8 @@ impl Verb for Erasing {
         items: &[(i32, &Planned<()>)],
     ) -> Result<Vec<Outcome>> {
         let streams: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
-        // Dead letters first. A change that holds one of them commits its copy before the delete can proceed.
+        // Dead letters first. A change that holds one of them commits its copy before the delete
+        // can proceed.
         let letters = purges::erase(tx, &streams).await?;
         let rows = erasure::erase_saved_rows(tx, &streams).await?;
         let outcome = |(_, item): &(i32, &Planned<()>)| {

@@ -49,8 +49,8 @@ impl Verb for GivingUp {
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
-            // An operator may still give up a dead letter that the service gave up. Doing so also keeps the service's
-            // campaigns away from it.
+            // An operator may still give up a dead letter that the service gave up. Doing so also
+            // keeps the service's campaigns away from it.
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {

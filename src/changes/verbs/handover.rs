@@ -1,7 +1,8 @@
 //! Objections and warnings for handing dead letters to the service's own recovery.
 //!
-//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and `hold --until-deploy` does so
-//! later. The service takes whatever is in its table, without checking who owns a message or whether it may run again.
+//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and
+//! `hold --until-deploy` does so later. The service takes whatever is in its table, without
+//! checking who owns a message or whether it may run again.
 
 use std::collections::BTreeMap;
 
@@ -41,7 +42,8 @@ overrides! {
         assume_own = "assume-own",
         /// Include messages that were requeued before; they have probably run, and run again
         again = "again",
-        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
+        /// Include messages that would run before an earlier dead letter of their stream, or after
+        /// newer messages
         allow_out_of_order = "allow-out-of-order",
         /// Include messages of sagas that have ended or are being undone
         include_closed_sagas = "include-closed-sagas",
@@ -70,8 +72,8 @@ impl Handover {
         self.guard.given()
     }
 
-    /// Checks whether the messages may run again, adds the objections of [`object`], and objects to messages of closed
-    /// sagas.
+    /// Checks whether the messages may run again, adds the objections of [`object`], and objects to
+    /// messages of closed sagas.
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,
@@ -86,7 +88,8 @@ impl Handover {
     }
 }
 
-/// Objects to messages that may belong to another service, could run twice, or must run at most once.
+/// Objects to messages that may belong to another service, could run twice, or must run at most
+/// once.
 pub async fn object<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],
@@ -149,7 +152,8 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
     match rivalry(letter, other)? {
         Rivalry::Unrecovered => {
             let message = format!(
-                "the message has another dead letter, {id} ({}), and would run twice; give up on one of them first",
+                "the message has another dead letter, {id} ({}), and would run twice; give up on \
+                 one of them first",
                 other.letter.recovery_status
             );
             Some(Objection::new("other-incarnation", message))
@@ -163,8 +167,8 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
     }
 }
 
-/// Objects if a newer dead letter of the message is in the same batch. While both are given up, neither is a rival of
-/// the other, but this change would revive both.
+/// Objects if a newer dead letter of the message is in the same batch. While both are given up,
+/// neither is a rival of the other, but this change would revive both.
 fn newer_in_batch(
     letter: &DeadLetter,
     batch: &[Uuid],
@@ -184,7 +188,8 @@ fn newer_in_batch(
         .find(is_newer)?
         .dead_letter_id;
     let message = format!(
-        "this change includes a newer dead letter ({newer}) for the same message, which would run twice"
+        "this change includes a newer dead letter ({newer}) for the same message, which would run \
+         twice"
     );
     Some(Objection::new("other-incarnation", message))
 }
@@ -228,7 +233,8 @@ pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     }
 }
 
-/// Objects to deleting a dead letter that may belong to another service, or that keeps its message from running twice.
+/// Objects to deleting a dead letter that may belong to another service, or that keeps its message
+/// from running twice.
 pub async fn check_deletion(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<ResolvedLetter>],
@@ -247,8 +253,8 @@ pub async fn check_deletion(
         });
         item.objections.extend(needed.map(|other| {
             let message = format!(
-                "another dead letter ({}) relies on it as proof that the message ran; \
-                 delete that one first",
+                "another dead letter ({}) relies on it as proof that the message ran; delete that \
+                 one first",
                 other.letter.dead_letter_id
             );
             Objection::new("still-needed", message)
@@ -257,7 +263,8 @@ pub async fn check_deletion(
     Ok(())
 }
 
-/// Warns about dead letters that may belong to another service, for decisions that hand nothing over.
+/// Warns about dead letters that may belong to another service, for decisions that hand nothing
+/// over.
 pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
     let several = tx.capabilities().services.len() > 1;
     let (owners, _) = owners(tx, planned).await?;
@@ -280,7 +287,8 @@ fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<It
         .map(|facts| &facts.as_ref().letter)
 }
 
-/// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are returned separately.
+/// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are
+/// returned separately.
 async fn owners<F: AsRef<ResolvedLetter>>(
     tx: &mut ReadTx<'_>,
     planned: &[Planned<F>],
@@ -303,7 +311,8 @@ async fn owners<F: AsRef<ResolvedLetter>>(
 fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
     found.at_most_once.as_ref().map(|schedule| {
         let message = format!(
-            "it belongs to schedule {schedule} and must run at most once, but the service could run it again"
+            "it belongs to schedule {schedule} and must run at most once, but the service could \
+             run it again"
         );
         Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message)
     })
@@ -355,17 +364,20 @@ fn consequences(
 fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
         Some(SourceTable::Broker) if rules.follows_message => {
-            "loses its position in the stream, and hides it from projections if it was imported without a session"
+            "loses its position in the stream, and hides it from projections if it was imported \
+             without a session"
         }
         Some(_) if rules.follows_message => "loses its position in the stream",
         Some(SourceTable::Outbox) => {
-            "can lose the message, because it sends it without its tenant and with an envelope type that receivers can't read"
+            "can lose the message, because it sends it without its tenant and with an envelope \
+             type that receivers can't read"
         }
         Some(SourceTable::Inbox) => {
             "runs it as a command, without its tenant and its position in the stream"
         }
         Some(SourceTable::Broker) => {
-            "runs it as a command without its tenant, and discards it if it was imported under its envelope's type"
+            "runs it as a command without its tenant, and discards it if it was imported under its \
+             envelope's type"
         }
         Some(SourceTable::Perspective) => "loses its partition and priority",
         None => "loses an unknown part of the message",
@@ -387,7 +399,8 @@ pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objectio
     let never = only_by_service(rules, letter) && policy(reason).max_attempts == 0;
     never.then(|| {
         let message = format!(
-            "the service never recovers messages that failed with {reason}, so it would hold this one again"
+            "the service never recovers messages that failed with {reason}, so it would hold this \
+             one again"
         );
         Objection::new("never-recovered", message)
     })

@@ -106,8 +106,8 @@ impl Verb for Holding {
             .to_owned();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
-                    "this service doesn't release held dead letters on deploy, so it stays held until an \
-                     operator or one of the service's canary campaigns releases it"
+                    "this service doesn't release held dead letters on deploy, so it stays held \
+                     until an operator or one of the service's canary campaigns releases it"
                         .to_owned(),
                 );
             }

@@ -39,7 +39,8 @@ pub async fn scan(
 
 /// Rebuilds the verb from a recorded plan.
 ///
-/// Fails if the file is missing or has changed. An import from standard input needs the same input again.
+/// Fails if the file is missing or has changed. An import from standard input needs the same input
+/// again.
 pub async fn importing(
     parameters: &Value,
     author: Author,
@@ -97,7 +98,8 @@ pub struct Importing {
 }
 
 impl Importing {
-    /// Checks the dead letters that the service would recover by itself. Those of purged streams are never imported.
+    /// Checks the dead letters that the service would recover by itself. Those of purged streams
+    /// are never imported.
     async fn check_rerun(
         &self,
         tx: &mut ReadTx<'_>,
@@ -246,8 +248,10 @@ impl Verb for Importing {
             }
             Outcome {
                 code: Some("already-there".to_owned()),
-                message: "another session added it first, or the broker message already has a dead letter"
-                    .to_owned(),
+                message:
+                    "another session added it first, or the broker message already has a dead \
+                          letter"
+                        .to_owned(),
                 ..moved(item)
             }
         };

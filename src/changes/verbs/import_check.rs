@@ -1,4 +1,5 @@
-//! Has the server parse every line of an import before the first one is inserted, so one bad value stops all of it.
+//! Has the server parse every line of an import before the first one is inserted, so one bad value
+//! stops all of it.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Converts CSV from `dlq export -o csv`, possibly saved again by a spreadsheet, to the JSON of an export.
+//! Converts CSV from `dlq export -o csv`, possibly saved again by a spreadsheet, to the JSON of an
+//! export.
 
 use std::collections::BTreeMap;
 use std::io::BufRead;
@@ -21,7 +22,8 @@ pub(super) struct CsvColumns {
 }
 
 impl CsvColumns {
-    /// Reads up to the heading, and fails if there is none. The columns are validated later, for each dead letter.
+    /// Reads up to the heading, and fails if there is none. The columns are validated later, for
+    /// each dead letter.
     pub(super) fn find<R: BufRead>(records: &mut Records<R>, known: &[ColumnName]) -> Result<Self> {
         let heading = Heading::find(records, &["dead_letter_id"]).map_err(|error| {
             error.hint("import expects the ndjson or csv output of `dlq export`")
@@ -60,8 +62,8 @@ impl CsvColumns {
 
     /// Converts a field to JSON.
     ///
-    /// Quotes normally distinguish an empty string from NULL. Where they do not, the column decides: only text can be
-    /// empty, and a required column cannot be NULL.
+    /// Quotes normally distinguish an empty string from NULL. Where they do not, the column
+    /// decides: only text can be empty, and a required column cannot be NULL.
     fn value(&self, column: &ColumnName, field: Option<String>) -> String {
         let text =
             field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());

@@ -1,6 +1,7 @@
 //! Reads an import file without holding it in memory.
 //!
-//! The file is scanned once, and single lines are then read on demand. CSV records are converted to lines of ndjson.
+//! The file is scanned once, and single lines are then read on demand. CSV records are converted to
+//! lines of ndjson.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -123,7 +124,8 @@ fn checksum(bytes: &[u8]) -> u64 {
     BuildHasherDefault::<DefaultHasher>::new().hash_one(bytes)
 }
 
-/// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a temporary file.
+/// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a
+/// temporary file.
 pub fn open(name: &str, console: &mut Console) -> Result<File> {
     interruptible(|| open_seekable(name, console))
 }
@@ -206,7 +208,8 @@ impl Read for HashingReader<'_> {
 impl ImportFile {
     /// Validates and indexes the file, and returns the ids in file order.
     ///
-    /// Columns that do not match the table are a schema error (7). Other bad lines are listed in a usage error (2).
+    /// Columns that do not match the table are a schema error (7). Other bad lines are listed in a
+    /// usage error (2).
     pub(super) async fn scan(
         name: &str,
         file: File,
@@ -383,7 +386,8 @@ fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
 
 /// Validates a line and returns its dead letter id.
 ///
-/// The outer error is an unknown column or a missing required one. The inner error affects only this line.
+/// The outer error is an unknown column or a missing required one. The inner error affects only
+/// this line.
 fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
     let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
         Ok(fields) => fields,

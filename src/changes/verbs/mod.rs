@@ -1,6 +1,8 @@
-//! The rules of each change, as an implementation of [`Verb`](super::Verb), and the guards that several of them share.
+//! The rules of each change, as an implementation of [`Verb`](super::Verb), and the guards that
+//! several of them share.
 //!
-//! A command builds its verb from flags. [`from_plan()`] rebuilds it from the parameters of a recorded plan.
+//! A command builds its verb from flags. [`from_plan()`] rebuilds it from the parameters of a
+//! recorded plan.
 
 mod closed_sagas;
 pub mod disposition;

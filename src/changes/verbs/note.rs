@@ -53,7 +53,8 @@ impl Verb for Noting {
                 .is_some_and(|found| found.letter.recovered_at.is_some())
             {
                 item.warnings.push(
-                    "it has been recovered, so the service will eventually delete it along with the note"
+                    "it has been recovered, so the service will eventually delete it along with \
+                     the note"
                         .to_owned(),
                 );
             }

@@ -11,7 +11,8 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
 
-/// Warns if the service will bring a message back from another dead letter, whatever is decided about this one.
+/// Warns if the service will bring a message back from another dead letter, whatever is decided
+/// about this one.
 pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
     let letters = || {
         planned

@@ -43,7 +43,8 @@ impl ParkOptions {
 overrides! {
     #[command(next_help_heading = "Guards")]
     pub struct ResetFlag {
-        /// Reset the number of attempts, so that the service's maintenance doesn't dead-letter the message
+        /// Reset the number of attempts, so that the service's maintenance doesn't dead-letter the
+        /// message
         reset_attempts = "reset-attempts",
     }
 }
@@ -132,7 +133,8 @@ impl Verb for Parking {
                 item.objections
                     .push(Objection::new("parked", "it is already parked"));
             }
-            // Parking until a time can make a row run sooner: it may be scheduled for later, or be under a lease.
+            // Parking until a time can make a row run sooner: it may be scheduled for later, or be
+            // under a lease.
             let kept =
                 row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
             if until != Instant::Infinity && kept {

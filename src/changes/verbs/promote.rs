@@ -92,7 +92,8 @@ impl Promoting {
         }
     }
 
-    /// Chooses the failure reason as the service would, because its recovery policy depends on the reason.
+    /// Chooses the failure reason as the service would, because its recovery policy depends on the
+    /// reason.
     fn reason(&self, row: &WorkRow) -> FailureReason {
         let own = row.failure_reason.unwrap_or(FailureReason::UNKNOWN);
         let spent = row.tries() >= self.options.max_attempts;
@@ -118,7 +119,8 @@ impl Promoting {
         self.generation.get().map_or("", String::as_str)
     }
 
-    /// Describes the effect on a row and its followers, given that the rows in `away` are promoted too.
+    /// Describes the effect on a row and its followers, given that the rows in `away` are promoted
+    /// too.
     fn effect(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
         let fate = match self.options.fate {
             Fate::Hold => "held",
@@ -188,8 +190,8 @@ impl Promoting {
 
 /// Builds the error for an unknown generation.
 ///
-/// Only dead letters show how a service names its builds. Most services use Whizbang's default, which is good enough
-/// for a hint but not safe to assume.
+/// Only dead letters show how a service names its builds. Most services use Whizbang's default,
+/// which is good enough for a hint but not safe to assume.
 async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
     let hint = match promotion::library_version(tx).await? {
         Some(version) => {
@@ -199,8 +201,8 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
         }
         None => format!(
             "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
-             `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows the \
-             version",
+             `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows \
+             the version",
             quoted(&tx.capabilities().service)
         ),
     };
@@ -235,7 +237,8 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
     })
 }
 
-/// Objects to the rows that have a follower which stays in the queue, because it would run without them.
+/// Objects to the rows that have a follower which stays in the queue, because it would run without
+/// them.
 fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
     let mut staying = BTreeMap::new();
     for item in planned {
@@ -258,8 +261,8 @@ fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: 
     }
 }
 
-/// Explains why a row could never be replayed: a projection needs a stream and an event. `gone` lists the missing
-/// events.
+/// Explains why a row could never be replayed: a projection needs a stream and an event. `gone`
+/// lists the missing events.
 fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str> {
     if row.table != WorkTable::Perspective {
         return None;
@@ -285,7 +288,8 @@ struct MoveResults {
     refused: BTreeMap<Uuid, String>,
     /// The workers that were woken.
     notified: BTreeMap<WorkTable, Notified>,
-    /// Message ids and before-images of other dead letters, which the service settles when their message is moved.
+    /// Message ids and before-images of other dead letters, which the service settles when their
+    /// message is moved.
     others: Vec<(Uuid, Value)>,
     /// The progress of collective events before the move marked it as abandoned.
     progress: Progress,
@@ -352,7 +356,8 @@ impl Verb for Promoting {
             let earlier = earlier.remove(&row.message_id).unwrap_or_default();
             for odd in &earlier.unreadable {
                 item.warnings.push(format!(
-                    "can't tell whether the service will requeue it from its earlier dead letter {}",
+                    "can't tell whether the service will requeue it from its earlier dead letter \
+                     {}",
                     odd.sentence()
                 ));
             }
@@ -360,8 +365,8 @@ impl Verb for Promoting {
                 let letter = found.letter.dead_letter_id;
                 let will = found.letter.next(recovery).certainty();
                 item.warnings.push(format!(
-                    "the service {will} requeue it from its earlier dead letter {letter}, unless you \
-                     also hold that one with {}",
+                    "the service {will} requeue it from its earlier dead letter {letter}, unless \
+                     you also hold that one with {}",
                     command!("dlq hold {letter}")
                 ));
             }
@@ -369,8 +374,8 @@ impl Verb for Promoting {
                 item.objections.push(Objection::new(
                     "state-missing",
                     format!(
-                        "its wh_inbox_state row is missing, so the service's function would destroy \
-                         the message; run {} first to create the row",
+                        "its wh_inbox_state row is missing, so the service's function would \
+                         destroy the message; run {} first to create the row",
                         work::instead("retry", row.message_id, self.guards.table())
                     ),
                 ));

@@ -68,7 +68,8 @@ impl Verb for Purging {
                 .get(&letter.dead_letter_id)
                 .is_some_and(|event| progress.is_partial(*event))
             {
-                let lost = "its collective event was partially applied, and the service will also delete that progress";
+                let lost = "its collective event was partially applied, and the service will also \
+                            delete that progress";
                 item.warnings
                     .push(format!("{lost}; `dlq restore` restores both"));
             }
@@ -114,7 +115,8 @@ impl Verb for Purging {
                 );
                 return done(item, item.effect.clone(), after);
             }
-            // The row is locked and finished, so this is the only remaining reason why it was not deleted.
+            // The row is locked and finished, so this is the only remaining reason why it was not
+            // deleted.
             Outcome {
                 result: ItemResult::Skipped,
                 code: Some("odd-body".to_owned()),

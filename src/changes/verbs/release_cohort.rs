@@ -95,8 +95,8 @@ impl Verb for Releasing {
         if planned.iter().all(|item| item.ready(overrides)) {
             return;
         }
-        let whole = "the service releases all dead letters held for an error together, and some of these \
-         can't be released";
+        let whole = "the service releases all dead letters held for an error together, and some of \
+                     these can't be released";
         for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
             item.objections.push(Objection::new("whole-cohort", whole));
         }

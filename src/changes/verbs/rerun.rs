@@ -1,4 +1,5 @@
-//! Applies the rules of [`crate::domain::rerun`] to planned items. A replay applies them as part of its own plan.
+//! Applies the rules of [`crate::domain::rerun`] to planned items. A replay applies them as part of
+//! its own plan.
 
 use uuid::Uuid;
 
@@ -19,14 +20,16 @@ overrides! {
     pub struct RerunGuard {
         /// Include messages that have probably run already
         again = "again",
-        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
+        /// Include messages that would run before an earlier dead letter of their stream, or after
+        /// newer messages
         allow_out_of_order = "allow-out-of-order",
     }
 }
 
 /// Checks the items for which `letter` names a dead letter. Returns the evidence.
 ///
-/// `requeue` says when the messages return. Without it, an earlier dead letter of the same stream only causes a warning.
+/// `requeue` says when the messages return. Without it, an earlier dead letter of the same stream
+/// only causes a warning.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],
@@ -65,7 +68,8 @@ pub async fn check_dead_letters<F>(
             && !batch.contains_key(&earlier)
         {
             item.warnings.push(format!(
-                "it could run before an earlier message of its stream, which is still dead letter {earlier}"
+                "it could run before an earlier message of its stream, which is still dead letter \
+                 {earlier}"
             ));
         }
         if route == Route::InPlace && requeue.is_some() {
@@ -82,7 +86,8 @@ pub async fn check_dead_letters<F>(
 
 /// Checks the items for which `row` names a work row.
 ///
-/// Callers name only parked rows. Any other row runs by itself, so refusing to reschedule it would prevent nothing.
+/// Callers name only parked rows. Any other row runs by itself, so refusing to reschedule it would
+/// prevent nothing.
 pub async fn check_work_rows<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],

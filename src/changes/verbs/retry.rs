@@ -155,7 +155,8 @@ impl Verb for Retrying {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock is behind.
+        // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
+        // is behind.
         work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| {
             self.at.at()
         })

@@ -70,8 +70,8 @@ impl Verb for Retrying {
             item.effect = match at {
                 None if policy(reason).max_attempts == 0 => {
                     format!(
-                        "due now, but the service will give up on it again because it never recovers \
-                         messages that failed with {reason}"
+                        "due now, but the service will give up on it again because it never \
+                         recovers messages that failed with {reason}"
                     )
                 }
                 Some(at) => format!(
@@ -118,7 +118,8 @@ impl Verb for Retrying {
             self.at.at()
         })
         .await?;
-        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is due yet.
+        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
+        // due yet.
         if self.at.at().is_none() {
             notify::everyone(tx, notify::DEAD_LETTER).await?;
         }

@@ -57,7 +57,8 @@ impl Verb for Sweeping {
             if item.objections.is_empty() && !swept.contains(&letter.dead_letter_id) {
                 item.objections.push(self.left_alone(letter));
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
-                // The sweep would make it pending, but the service would still skip it (facts §6.8).
+                // The sweep would make it pending, but the service would still skip it
+                // (facts §6.8).
                 item.objections
                     .push(Objection::new("given-up", "it was given up by an operator"));
             }

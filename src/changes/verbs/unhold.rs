@@ -90,10 +90,12 @@ impl Verb for Unholding {
             );
             item.effect = match next_at {
                 None if ends => {
-                    "no longer held, but it has no retries left; the service will give up on it at the next scan"
+                    "no longer held, but it has no retries left; the service will give \
+                                 up on it at the next scan"
                         .to_owned()
                 }
-                None => "due now; the service will recover it at its next scan, within 10 minutes".to_owned(),
+                None => "due now; the service will recover it at its next scan, within 10 minutes"
+                    .to_owned(),
                 Some(time) => {
                     format!(
                         "the service will recover it after {}, as scheduled before the hold",

@@ -1,5 +1,5 @@
-//! Guards for rows that have used all their attempts. The next claim moves such a row to the dead letters without
-//! running it (facts §6.29).
+//! Guards for rows that have used all their attempts. The next claim moves such a row to the dead
+//! letters without running it (facts §6.29).
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -71,12 +71,14 @@ pub fn fate(row: &WorkRow, cap: i32) -> String {
     )
 }
 
-/// Describes what maintenance does to an inbox row past the cap, even if it is parked (facts §6.35).
+/// Describes what maintenance does to an inbox row past the cap, even if it is parked
+/// (facts §6.35).
 pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String> {
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
     (is_exhausted && schema.function("wh_drop_exhausted_inbox_rows")).then(|| {
         format!(
-            "after {} attempts, the service's maintenance would dead-letter it even while parked; recovery would then run it",
+            "after {} attempts, the service's maintenance would dead-letter it even while parked; \
+             recovery would then run it",
             row.attempts
         )
     })

@@ -62,8 +62,8 @@ impl Lines {
         )
     }
 
-    /// The first few messages that wait behind this one. A promote records them, because rows leave no trace of their
-    /// order after they run.
+    /// The first few messages that wait behind this one. A promote records them, because rows leave
+    /// no trace of their order after they run.
     pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
         const FEW: usize = 5;
         let lines = self.lines.borrow();
@@ -76,7 +76,8 @@ impl Lines {
         next
     }
 
-    /// The warning before a row is scheduled for later: what it freezes, or that it freezes nothing.
+    /// The warning before a row is scheduled for later: what it freezes, or that it freezes
+    /// nothing.
     pub fn freezes(&self, row: &WorkRow) -> Option<String> {
         row.stream_id?;
         if row.coalesce_group.is_some() {
@@ -144,7 +145,8 @@ impl Lines {
         }
     }
 
-    /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees) says it.
+    /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees)
+    /// says it.
     pub fn frees_any(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> bool {
         let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
         self.stands_in_line(row) && self.of(row, away).is_none_or(freed)
@@ -184,7 +186,8 @@ impl Lines {
         row.can_have_followers() && in_line
     }
 
-    /// Describes the earlier rows that still block this one, ignoring those that the same change makes `claimable`.
+    /// Describes the earlier rows that still block this one, ignoring those that the same change
+    /// makes `claimable`.
     fn still_blocked(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
         // A row that waits to be grouped is never blocked by another.
         if !self.stands_in_line(row) || row.coalesce_group.is_some() {

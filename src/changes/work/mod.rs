@@ -1,5 +1,5 @@
-//! What the verbs on work rows share: finding and locking the rows, the guards that all of them have,
-//! and changing schedules.
+//! What the verbs on work rows share: finding and locking the rows, the guards that all of them
+//! have, and changing schedules.
 
 pub mod cap;
 pub mod line;
@@ -46,7 +46,8 @@ overrides! {
     // Overrides for the guards on work rows.
     #[command(next_help_heading = "Guards")]
     pub struct GuardFlags {
-        /// Also messages that a live instance is working on; what it reports may overwrite the change
+        /// Also messages that a live instance is working on; what it reports may overwrite the
+        /// change
         steal = "steal",
         /// Also scheduled messages that must run only once; they may run twice
         break_at_most_once = "break-at-most-once",
@@ -56,7 +57,8 @@ overrides! {
 // Flags of every verb on work rows.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Guards {
-    /// The table to use if an id is in two tables: the selection's `--table`, or the table that holds a chunk's rows
+    /// The table to use if an id is in two tables: the selection's `--table`, or the table that
+    /// holds a chunk's rows
     #[arg(skip)]
     table: Cell<Option<WorkTable>>,
     #[command(flatten)]
@@ -122,7 +124,8 @@ async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<Row
     Ok(found)
 }
 
-/// Finds the same rows as [`find`] in one statement, only to lock them. The objections are incomplete.
+/// Finds the same rows as [`find`] in one statement, only to lock them. The objections are
+/// incomplete.
 pub async fn locate(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -137,8 +140,8 @@ pub async fn locate(
         .collect())
 }
 
-/// Finds the rows that ids name, with the objections that every verb on work rows has: processed, or
-/// leased by a live instance. A row in two tables needs `--table`.
+/// Finds the rows that ids name, with the objections that every verb on work rows has: processed,
+/// or leased by a live instance. A row in two tables needs `--table`.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -277,7 +280,8 @@ fn planned(
             "the row has already been processed",
         ));
     }
-    // An event that waits for the head of its stream keeps its lease, but can't run until it is stored (facts §4).
+    // An event that waits for the head of its stream keeps its lease, but can't run until it is
+    // stored (facts §4).
     let may_be_running = row.leased(now) && !row.awaits_stream_head();
     if let Some(holder) = row
         .instance_id
@@ -330,7 +334,8 @@ pub async fn warn_about_parked(
 pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
     let schedule = row.at_most_once.as_ref()?;
     let message = format!(
-        "it belongs to schedule {schedule} and must run at most once; it may already have run and would run again"
+        "it belongs to schedule {schedule} and must run at most once; it may already have run and \
+         would run again"
     );
     Some(Objection::unless(
         BREAK_AT_MOST_ONCE,
@@ -361,13 +366,14 @@ pub fn coalesces(row: &WorkRow) -> Option<String> {
     ))
 }
 
-/// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is the value of
-/// `--table`.
+/// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is
+/// the value of `--table`.
 pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
     row.state_missing.then(|| {
         let retry = instead("retry", row.message_id, table);
         let message = format!(
-            "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create the row"
+            "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create \
+             the row"
         );
         Objection::new("state-missing", message)
     })
@@ -378,7 +384,8 @@ pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
     command!("{verb} {id}{}", table_flag(table)).to_string()
 }
 
-/// Locks the rows table by table, in a fixed order. Waits for a single row, but skips locked rows if there are several.
+/// Locks the rows table by table, in a fixed order. Waits for a single row, but skips locked rows
+/// if there are several.
 ///
 /// Fills `lines` first, so that long queues are not read while the locks are held.
 pub async fn lock(
@@ -405,7 +412,8 @@ pub fn rows<'a>(
     planned.filter_map(|item| item.facts.as_ref())
 }
 
-/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were before.
+/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were
+/// before.
 ///
 /// Wakes the instances that can claim a row immediately.
 pub async fn reschedule(
@@ -513,15 +521,18 @@ pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
         WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(
-            "it has no stream, so it won't be claimed while another instance owns any stream, and will be \
-             deleted if it stays unclaimed"
+            "it has no stream, so it won't be claimed while another instance owns any stream, and \
+             will be deleted if it stays unclaimed"
                 .to_owned(),
         ),
         WorkTable::Perspective
             if row.partition_number.is_none()
                 && capabilities.column("wh_perspective_events", "partition_number") =>
         {
-            Some("it has no partition, so only an instance that owns its stream can claim it".to_owned())
+            Some(
+                "it has no partition, so only an instance that owns its stream can claim it"
+                    .to_owned(),
+            )
         }
         _ => None,
     }

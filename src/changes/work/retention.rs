@@ -1,4 +1,5 @@
-//! The service deletes an unleased inbox row some days after receiving it, even if it never ran (facts §6.11).
+//! The service deletes an unleased inbox row some days after receiving it, even if it never ran
+//! (facts §6.11).
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -41,8 +42,8 @@ pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Dur
     }
 }
 
-/// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete them before they
-/// run. Planning fills this set.
+/// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete
+/// them before they run. Planning fills this set.
 #[derive(Debug, Default)]
 pub struct Renewals(RefCell<BTreeSet<Uuid>>);
 
@@ -140,11 +141,12 @@ pub fn fate(
         )
     } else if deleted > now {
         format!(
-            "the service will delete this inbox row after {deleted_at} unless an instance claims it first"
+            "the service will delete this inbox row after {deleted_at} unless an instance claims \
+             it first"
         )
     } else {
-        "it is past the service's retention period, so the next maintenance run will delete it unless \
-         an instance claims it first"
+        "it is past the service's retention period, so the next maintenance run will delete it \
+         unless an instance claims it first"
             .to_owned()
     })
 }

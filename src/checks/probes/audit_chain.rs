@@ -1,7 +1,7 @@
 //! Whether the latest audit records link up and match the data they describe.
 //!
-//! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The message names the range
-//! checked.
+//! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The
+//! message names the range checked.
 
 use super::{Measure, Probe, Reading, ServiceCache};
 use crate::domain::audit_chain::{Break, Chain};

@@ -1,4 +1,5 @@
-//! The checks of the service's own health. A check that finds nothing is left out, unless it was requested by name.
+//! The checks of the service's own health. A check that finds nothing is left out, unless it was
+//! requested by name.
 
 use super::{CheckOptions, Measure, Probe, Reading, ServiceCache};
 use crate::domain::check::Value;

@@ -29,7 +29,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
     let live = count(true);
     let gone = count(false);
-    // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a recent heartbeat.
+    // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a
+    // recent heartbeat.
     if tx.capabilities().standby && gone > 0 {
         let values = [Value::at_least(live), Value::Unknown, Value::count(0)];
         let message = format!("{live} alive, {gone} unknown because this server is a standby");

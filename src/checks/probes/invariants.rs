@@ -1,4 +1,5 @@
-//! Invariant violations, as recorded by `invariant check`. Their queries can be slow, so they are not run here.
+//! Invariant violations, as recorded by `invariant check`. Their queries can be slow, so they are
+//! not run here.
 
 use super::{Measure, Probe, Reading, ServiceCache, counted};
 use crate::domain::check::Value;

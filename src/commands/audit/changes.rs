@@ -1,4 +1,5 @@
-//! Works out what an operation changed in a row, by comparing the before-image with the recorded state afterwards.
+//! Works out what an operation changed in a row, by comparing the before-image with the recorded
+//! state afterwards.
 
 use serde_json::{Value, json};
 
@@ -9,7 +10,8 @@ use crate::domain::tools::time_input::parse_time;
 
 /// Lists the changed columns as `name: before → after`, in the order of the record.
 ///
-/// Values are compared as stored but printed through `shown`, so a changed secret is listed without being revealed.
+/// Values are compared as stored but printed through `shown`, so a changed secret is listed without
+/// being revealed.
 pub fn changes(
     before: Option<&Value>,
     after: Option<&Value>,
@@ -31,7 +33,8 @@ pub fn changes(
     changes
 }
 
-/// Looks up a recorded field in the before-image, translating numeric codes to the names that the record uses.
+/// Looks up a recorded field in the before-image, translating numeric codes to the names that the
+/// record uses.
 fn column(before: &Value, name: &str) -> Option<Value> {
     let number = |column: &str| {
         before

@@ -22,7 +22,8 @@ pub struct Export {
 impl Export {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let since = bound("--since", self.since)?;
-        // A table is held in memory until its end and is not a faithful copy, so ndjson is the default.
+        // A table is held in memory until its end and is not a faithful copy, so ndjson is the
+        // default.
         if context.console.layout().format == Format::Table {
             context.console.layout_mut().format = Format::Ndjson;
         }

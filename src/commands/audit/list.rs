@@ -1,4 +1,5 @@
-//! `whizbang audit list`: who changed what, when and why. It needs only our own schema, not a service.
+//! `whizbang audit list`: who changed what, when and why. It needs only our own schema, not a
+//! service.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -160,7 +161,8 @@ struct Operations {
     actor: Option<String>,
     /// Whether a change of the current actor was shown.
     showed_own: bool,
-    /// The id and state of the first running operation shown with pending items, or else of the first open one.
+    /// The id and state of the first running operation shown with pending items, or else of the
+    /// first open one.
     unfinished: Option<(Uuid, String)>,
     empty_note: &'static str,
 }
@@ -335,7 +337,8 @@ pub struct OperationLine {
     with_details: bool,
 }
 
-/// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or `NAME@HOST`.
+/// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or
+/// `NAME@HOST`.
 fn other_role(operation: &Operation) -> Option<String> {
     let role = operation
         .applied_by_role
@@ -352,68 +355,120 @@ pub static KIND: Kind<InService<OperationLine>> = Kind {
     version: 1,
     doc: "One operation: a change to one or more items, with who made it and why",
     columns: &[
-        Column::new("operation_id", "operation ID").wide()
+        Column::new("operation_id", "operation ID")
+            .wide()
             .shows(|line| line.operation.operation_id.into()),
-        Column::new("time", "when the operation ran").drawn()
+        Column::new("time", "when the operation ran")
+            .drawn()
             .shows(|line| line.operation.ran_at().into()),
-        Column::new("by", "who ran the operation").drawn()
+        Column::new("by", "who ran the operation")
+            .drawn()
             .shows(|line| line.operation.ran_by().to_owned().into()),
-        Column::new("started_at", "start time, which for a plan is when it was stored").wide()
-            .shows(|line| line.operation.started_at.into()),
-        Column::new("actor", "who started the operation or stored the plan").wide()
+        Column::new(
+            "started_at",
+            "start time, which for a plan is when it was stored",
+        )
+        .wide()
+        .shows(|line| line.operation.started_at.into()),
+        Column::new("actor", "who started the operation or stored the plan")
+            .wide()
             .shows(|line| line.operation.actor.clone().into()),
-        Column::new("role", "the database role, if different from the actor").drawn()
+        Column::new("role", "the database role, if different from the actor")
+            .drawn()
             .shows(|line| other_role(&line.operation).into()),
         Column::new("action", "the action performed")
             .shows(|line| line.operation.action.clone().into()),
-        Column::new("result", "summary of the item results").drawn()
+        Column::new("result", "summary of the item results")
+            .drawn()
             .shows(|line| result(&line.operation).into()),
         Column::new(
             "state",
-            "awaiting-approval, planned, running, settled (finished), refused (nothing was changed), failed or cancelled",
+            "awaiting-approval, planned, running, settled (finished), refused (nothing was \
+             changed), failed or cancelled",
         )
         .wide()
         .shows(|line| line.operation.state.clone().into()),
-        Column::new("matched", "total number of items: done + skipped + failed + pending").wide().right()
-            .shows(|line| line.operation.matched.into()),
-        Column::new("done", "number of items changed").wide().right()
+        Column::new(
+            "matched",
+            "total number of items: done + skipped + failed + pending",
+        )
+        .wide()
+        .right()
+        .shows(|line| line.operation.matched.into()),
+        Column::new("done", "number of items changed")
+            .wide()
+            .right()
             .shows(|line| line.operation.done.into()),
-        Column::new("first_item", "ID of the first item, as entered").wide()
+        Column::new("first_item", "ID of the first item, as entered")
+            .wide()
             .shows(|line| line.operation.first_item.clone().into()),
-        Column::new("reason", "reason for the change").wide()
+        Column::new("reason", "reason for the change")
+            .wide()
             .shows(|line| line.operation.reason.clone().into()),
-        Column::new("ticket", "incident ticket").wide()
+        Column::new("ticket", "incident ticket")
+            .wide()
             .shows(|line| line.operation.ticket.clone().into()),
-        Column::new("service", "service schema").wide()
+        Column::new("service", "service schema")
+            .wide()
             .shows(|line| line.operation.service.clone().into()),
-        Column::new("skipped", "number of items skipped because of their state").wide().right()
+        Column::new("skipped", "number of items skipped because of their state")
+            .wide()
+            .right()
             .shows(|line| line.operation.skipped.into()),
-        Column::new("failed", "number of items that could not be changed").wide().right()
+        Column::new("failed", "number of items that could not be changed")
+            .wide()
+            .right()
             .shows(|line| line.operation.failed.into()),
-        Column::new("pending", "number of items not processed").wide().right()
+        Column::new("pending", "number of items not processed")
+            .wide()
+            .right()
             .shows(|line| line.operation.pending.into()),
-        Column::new("error", "error message").wide()
+        Column::new("error", "error message")
+            .wide()
             .shows(|line| line.operation.error.clone().into()),
-        Column::new("settled_at", "end time").wide()
+        Column::new("settled_at", "end time")
+            .wide()
             .shows(|line| line.operation.settled_at.into()),
-        Column::new("os_user", "the OS user").wide()
+        Column::new("os_user", "the OS user")
+            .wide()
             .shows(|line| line.operation.os_user.clone().into()),
-        Column::new("host", "host the command ran on").wide()
+        Column::new("host", "host the command ran on")
+            .wide()
             .shows(|line| line.operation.host.clone().into()),
-        Column::new("database_role", "the database role").wide()
+        Column::new("database_role", "the database role")
+            .wide()
             .shows(|line| line.operation.database_role.clone().into()),
-        Column::new("tool_version", "whizbang version").wide()
+        Column::new("tool_version", "whizbang version")
+            .wide()
             .shows(|line| line.operation.tool_version.clone().into()),
-        Column::new("era", "era (version family) of the service schema").wide()
+        Column::new("era", "era (version family) of the service schema")
+            .wide()
             .shows(|line| line.operation.era.clone().into()),
-        Column::new("undone", "number of changed items that were later undone; null if none").wide().right()
-            .shows(|line| line.operation.undone.into()),
-        Column::new("applied_at", "when a stored plan was first applied; otherwise null").wide()
-            .shows(|line| line.operation.applied_at.into()),
-        Column::new("applied_by", "who first applied a stored plan; otherwise null").wide()
-            .shows(|line| line.operation.applied_by.clone().into()),
-        Column::new("details", "the reason, whether the change was undone, and the command to see more").drawn()
-            .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
+        Column::new(
+            "undone",
+            "number of changed items that were later undone; null if none",
+        )
+        .wide()
+        .right()
+        .shows(|line| line.operation.undone.into()),
+        Column::new(
+            "applied_at",
+            "when a stored plan was first applied; otherwise null",
+        )
+        .wide()
+        .shows(|line| line.operation.applied_at.into()),
+        Column::new(
+            "applied_by",
+            "who first applied a stored plan; otherwise null",
+        )
+        .wide()
+        .shows(|line| line.operation.applied_by.clone().into()),
+        Column::new(
+            "details",
+            "the reason, whether the change was undone, and the command to see more",
+        )
+        .drawn()
+        .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
     ],
     id: "operation_id",
     shape: Shape::Advice,

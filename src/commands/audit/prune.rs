@@ -1,7 +1,7 @@
 //! `whizbang audit prune`: deletes the saved rows of old operations.
 //!
-//! The audit log still says who did what to which message and why. It also proves that it was intact when it was
-//! pruned.
+//! The audit log still says who did what to which message and why. It also proves that it was
+//! intact when it was pruned.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,15 +30,16 @@ const PARTS: usize = 100;
 #[derive(Args, Clone, Debug)]
 #[command(
     mut_arg("break_glass", |arg| arg.hide(true)),
-    after_long_help = "The audit log saves each changed row as it was before and after the change. This command deletes old \
-        saved rows to limit the size of the log. A pruned change can no longer be undone, but the log still shows \
-        who changed what, when and why.\n\nSaved rows that may still be needed are kept: rows of waiting or \
-        dead-lettered messages, rows of a purge that is still within its --keep period, and rows used by an \
-        unfinished undo or restore."
+    after_long_help = "The audit log saves each changed row as it was before and after the change. \
+                       This command deletes old saved rows to limit the size of the log. A pruned \
+                       change can no longer be undone, but the log still shows who changed what, \
+                       when and why.\n\nSaved rows that may still be needed are kept: rows of \
+                       waiting or dead-lettered messages, rows of a purge that is still within its \
+                       --keep period, and rows used by an unfinished undo or restore."
 )]
 pub struct Prune {
-    /// Delete saved rows for finished changes older than this [default: `items` under [retention] in the
-    /// configuration file]
+    /// Delete saved rows for finished changes older than this [default: `items` under [retention]
+    /// in the configuration file]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,
     #[command(flatten)]
@@ -54,7 +55,8 @@ struct Plan {
 }
 
 impl Prune {
-    /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as its own operation.
+    /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as
+    /// its own operation.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let step = OneStep::new(context, Action::Prune, &self.change)?;
         let older_than = match self.older_than {
@@ -69,7 +71,8 @@ impl Prune {
         };
         let Some(older_than) = older_than else {
             return Err(Error::usage("no retention period is set").hint(
-                "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the configuration file",
+                "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the \
+                 configuration file",
             ));
         };
         if older_than < LEAST_RETENTION {
@@ -121,12 +124,19 @@ async fn prune(
             done.extend(pruned);
             Ok(outcomes)
         };
-        let settled = context.store.mutate(&request, Mode::Apply, work).await.map_err(|error| {
-            if operations.is_empty() {
-                return error;
-            }
-            error.hint("some saved rows were already deleted; run the command again to delete the rest")
-        })?;
+        let settled = context
+            .store
+            .mutate(&request, Mode::Apply, work)
+            .await
+            .map_err(|error| {
+                if operations.is_empty() {
+                    return error;
+                }
+                error.hint(
+                    "some saved rows were already deleted; run the command again to delete the \
+                     rest",
+                )
+            })?;
         operations.push(settled.operation_id);
     }
     let operation_id = operations.last().copied().unwrap_or(request.operation_id);

@@ -24,7 +24,9 @@ use crate::store::record::retention::{self, Pruned};
 use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("ids", |arg| arg.help("IDs of operations, or of the messages, dead letters or streams they changed; `-` reads IDs from standard input")))]
+#[command(mut_arg("ids", |arg| arg.help("IDs of operations, or of the messages, dead letters or \
+                                         streams they changed; `-` reads IDs from standard \
+                                         input")))]
 pub struct Show {
     #[command(flatten)]
     ids: IdArgs,
@@ -48,7 +50,8 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows the given operations, or those that touched the given messages, dead letters or streams.
+    /// Shows the given operations, or those that touched the given messages, dead letters or
+    /// streams.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let mut unknown = named.malformed.clone();
@@ -102,34 +105,52 @@ impl Show {
         };
         let rows: Vec<OperationRow> = shown
             .into_iter()
-            .map(|RecordedOperation { operation, items, pruned, .. }| {
-                let asked =
-                    if self.results.is_empty() { operation.matched } else { self.matching(&operation) };
-                let hidden = asked.saturating_sub(items.len() as i64);
-                if hidden > 0 {
-                    more.push(format!(
-                        "operation {} has more items ({hidden} not shown); use `--items N` to see more",
-                        operation.operation_id
-                    ));
-                }
-                if operation.action == Action::Look.name() {
-                    more.push(format!(
-                        "{}: {}",
-                        operation.operation_id,
-                        looks::describe_selection(&operation.selection)
-                    ));
-                }
-                if let Some(pruned) = pruned {
-                    let id = operation.operation_id;
-let images = pruned.images;
-                    more.push(format!(
-                        "{id}: the saved rows of {} were {pruned}",
-                        counted(images, "item", "items")
-                    ));
-                }
-                let items = items.into_iter().map(|item| ItemRow::new(item, &payload)).collect();
-                OperationRow { operation, items, pruned }
-            })
+            .map(
+                |RecordedOperation {
+                     operation,
+                     items,
+                     pruned,
+                     ..
+                 }| {
+                    let asked = if self.results.is_empty() {
+                        operation.matched
+                    } else {
+                        self.matching(&operation)
+                    };
+                    let hidden = asked.saturating_sub(items.len() as i64);
+                    if hidden > 0 {
+                        more.push(format!(
+                            "operation {} has more items ({hidden} not shown); use `--items N` to \
+                             see more",
+                            operation.operation_id
+                        ));
+                    }
+                    if operation.action == Action::Look.name() {
+                        more.push(format!(
+                            "{}: {}",
+                            operation.operation_id,
+                            looks::describe_selection(&operation.selection)
+                        ));
+                    }
+                    if let Some(pruned) = pruned {
+                        let id = operation.operation_id;
+                        let images = pruned.images;
+                        more.push(format!(
+                            "{id}: the saved rows of {} were {pruned}",
+                            counted(images, "item", "items")
+                        ));
+                    }
+                    let items = items
+                        .into_iter()
+                        .map(|item| ItemRow::new(item, &payload))
+                        .collect();
+                    OperationRow {
+                        operation,
+                        items,
+                        pruned,
+                    }
+                },
+            )
             .collect();
         let any_known = !rows.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
@@ -237,8 +258,8 @@ pub struct OperationRow {
     pruned: Option<Pruned>,
 }
 
-/// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out first, because redaction
-/// would hide some.
+/// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out
+/// first, because redaction would hide some.
 struct ItemRow {
     item: Item,
     changes: Vec<String>,
@@ -377,33 +398,51 @@ pub static KIND: Kind<OperationRow> = Kind {
     doc: "One operation and its result for each item",
     columns: &[
         Column::new("operation_id", "operation ID").shows(|row| row.operation.operation_id.into()),
-        Column::new("action", "the action performed").shows(|row| row.operation.action.clone().into()),
-        Column::new("state", "settled (finished), refused (nothing was changed), failed or running")
-            .shows(|row| row.operation.state.clone().into()),
+        Column::new("action", "the action performed")
+            .shows(|row| row.operation.action.clone().into()),
+        Column::new(
+            "state",
+            "settled (finished), refused (nothing was changed), failed or running",
+        )
+        .shows(|row| row.operation.state.clone().into()),
         Column::new("service", "service schema").shows(|row| row.operation.service.clone().into()),
-        Column::new("reason", "reason for the change").shows(|row| row.operation.reason.clone().into()),
+        Column::new("reason", "reason for the change")
+            .shows(|row| row.operation.reason.clone().into()),
         Column::new("ticket", "incident ticket").shows(|row| row.operation.ticket.clone().into()),
-        Column::new("actor", "who ran the operation").shows(|row| row.operation.actor.clone().into()),
-        Column::new("os_user", "the OS user").wide().shows(|row| row.operation.os_user.clone().into()),
-        Column::new("host", "host the command ran on").wide().shows(|row| row.operation.host.clone().into()),
+        Column::new("actor", "who ran the operation")
+            .shows(|row| row.operation.actor.clone().into()),
+        Column::new("os_user", "the OS user")
+            .wide()
+            .shows(|row| row.operation.os_user.clone().into()),
+        Column::new("host", "host the command ran on")
+            .wide()
+            .shows(|row| row.operation.host.clone().into()),
         Column::new("database_role", "the database role")
             .shows(|row| row.operation.database_role.clone().into()),
         Column::new("started_at", "start time").shows(|row| row.operation.started_at.into()),
-        Column::new("settled_at", "end time").wide().shows(|row| row.operation.settled_at.into()),
-        Column::new("matched", "total number of items: done + skipped + failed + pending")
-            .shows(|row| row.operation.matched.into()),
+        Column::new("settled_at", "end time")
+            .wide()
+            .shows(|row| row.operation.settled_at.into()),
+        Column::new(
+            "matched",
+            "total number of items: done + skipped + failed + pending",
+        )
+        .shows(|row| row.operation.matched.into()),
         Column::new("done", "number of items changed").shows(|row| row.operation.done.into()),
         Column::new("skipped", "number of items skipped because of their state")
             .shows(|row| row.operation.skipped.into()),
         Column::new("failed", "number of items that could not be changed")
             .shows(|row| row.operation.failed.into()),
-        Column::new("pending", "number of items not processed").shows(|row| row.operation.pending.into()),
+        Column::new("pending", "number of items not processed")
+            .shows(|row| row.operation.pending.into()),
         Column::new("error", "error message").shows(|row| row.operation.error.clone().into()),
         Column::new("glass_broken_at", "when the required approval was bypassed")
             .shows(|row| row.operation.glass_broken_at.into()),
         Column::new("command", "the command line, without secrets")
             .shows(|row| command_line(&row.operation.argv).into()),
-        Column::new("selection", "what was selected").wide().shows(|row| json(&row.operation.selection)),
+        Column::new("selection", "what was selected")
+            .wide()
+            .shows(|row| json(&row.operation.selection)),
         Column::new("parameters", "the options that affected the operation")
             .wide()
             .shows(|row| json(&row.operation.parameters)),
@@ -415,19 +454,29 @@ pub static KIND: Kind<OperationRow> = Kind {
             .shows(|row| row.operation.era.clone().into()),
         Column::new(
             "pruned_at",
-            "when saved rows were last pruned from the audit log; pruned items have null before and after",
+            "when saved rows were last pruned from the audit log; pruned items have null before \
+             and after",
         )
         .shows(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
         Column::new("pruned_by", "the operation that pruned them")
             .shows(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
         Column::nested("items", "the result for each item", &ITEM)
             .shows(|row| Rows::of(ITEM, &row.items).into()),
-        Column::new("undone", "number of changed items that were later undone; null if none")
-            .shows(|row| row.operation.undone.into()),
-        Column::new("applied_at", "when a stored plan was first applied; otherwise null")
-            .shows(|row| row.operation.applied_at.into()),
-        Column::new("applied_by", "who first applied a stored plan; otherwise null")
-            .shows(|row| row.operation.applied_by.clone().into()),
+        Column::new(
+            "undone",
+            "number of changed items that were later undone; null if none",
+        )
+        .shows(|row| row.operation.undone.into()),
+        Column::new(
+            "applied_at",
+            "when a stored plan was first applied; otherwise null",
+        )
+        .shows(|row| row.operation.applied_at.into()),
+        Column::new(
+            "applied_by",
+            "who first applied a stored plan; otherwise null",
+        )
+        .shows(|row| row.operation.applied_by.clone().into()),
     ],
     id: "operation_id",
     shape: Shape::Record,

@@ -1,4 +1,5 @@
-//! `whizbang audit verify`: recomputes the hash chain and compares each record with the data it describes.
+//! `whizbang audit verify`: recomputes the hash chain and compares each record with the data it
+//! describes.
 
 use clap::Args;
 use uuid::Uuid;
@@ -59,11 +60,15 @@ impl Verify {
                     (None, Some(operation)) => format!("operation {operation}"),
                     (None, None) => "the end".to_owned(),
                 };
-                Err(Error::new(ExitStatus::Failed, format!("the audit log was altered at {place}: {problem}"))
-                    .hint(format!(
-                        "compare the audit log with a backup or a copy from {}; only the owner of the whizbang_operator schema could have altered it",
-                        command!("audit export")
-                    )))
+                Err(Error::new(
+                    ExitStatus::Failed,
+                    format!("the audit log was altered at {place}: {problem}"),
+                )
+                .hint(format!(
+                    "compare the audit log with a backup or a copy from {}; only the owner of the \
+                     whizbang_operator schema could have altered it",
+                    command!("audit export")
+                )))
             }
         }
     }
@@ -196,8 +201,7 @@ pub static KIND: Kind<Verification> = Kind {
     columns: &[
         Column::new("result", "whole (unaltered) or broken")
             .shows(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
-        Column::new("records", "number of entries checked")
-            .shows(|row| row.verified.count.into()),
+        Column::new("records", "number of entries checked").shows(|row| row.verified.count.into()),
         Column::new("first", "sequence number of the first entry checked")
             .shows(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
         Column::new("last", "sequence number of the last entry checked")
@@ -206,17 +210,38 @@ pub static KIND: Kind<Verification> = Kind {
             .shows(|row| row.verified.first.map(|(_, time)| time).into()),
         Column::new("last_recorded_at", "when the last entry was written")
             .shows(|row| row.verified.last.map(|(_, time)| time).into()),
-        Column::new("broken_record", "sequence number of the first altered entry")
-            .shows(|row| row.broken.as_ref().and_then(|broken| broken.sequence).into()),
-        Column::new("operation_id", "the operation that the altered entry belongs to, if known")
-            .shows(|row| row.broken.as_ref().and_then(|broken| broken.operation_id).into()),
+        Column::new(
+            "broken_record",
+            "sequence number of the first altered entry",
+        )
+        .shows(|row| {
+            row.broken
+                .as_ref()
+                .and_then(|broken| broken.sequence)
+                .into()
+        }),
+        Column::new(
+            "operation_id",
+            "the operation that the altered entry belongs to, if known",
+        )
+        .shows(|row| {
+            row.broken
+                .as_ref()
+                .and_then(|broken| broken.operation_id)
+                .into()
+        }),
         Column::new(
             "code",
-            "record-missing, previous-hash, hash, body, head, columns, operation-missing, operation, items or unrecorded",
+            "record-missing, previous-hash, hash, body, head, columns, operation-missing, \
+             operation, items or unrecorded",
         )
         .shows(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
-        Column::new("problem", "description of the problem")
-            .shows(|row| row.broken.as_ref().map(|broken| broken.problem.clone()).into()),
+        Column::new("problem", "description of the problem").shows(|row| {
+            row.broken
+                .as_ref()
+                .map(|broken| broken.problem.clone())
+                .into()
+        }),
     ],
     id: "operation_id",
     shape: Shape::Record,

@@ -1,6 +1,7 @@
 //! `whizbang check --ack`: silences one check until a given time, unless it gets worse.
 //!
-//! An acknowledgement exists only as its audit record, so nothing can be silenced without leaving one.
+//! An acknowledgement exists only as its audit record, so nothing can be silenced without leaving
+//! one.
 
 use clap::Args;
 use serde_json::json;

@@ -1,4 +1,5 @@
-//! The output of `check`: a status line with performance data followed by details, or an ordinary report.
+//! The output of `check`: a status line with performance data followed by details, or an ordinary
+//! report.
 
 use std::cmp::Reverse;
 
@@ -133,8 +134,8 @@ fn status(state: State) -> ExitStatus {
     }
 }
 
-/// Reports an error that prevented all checks: as `unreachable` for connection failures and timeouts, otherwise as
-/// UNKNOWN.
+/// Reports an error that prevented all checks: as `unreachable` for connection failures and
+/// timeouts, otherwise as UNKNOWN.
 pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> ExitStatus {
     let state = state_of(error, unreachable);
     if console.layout().format == Format::Table {
@@ -227,7 +228,8 @@ fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
 /// A check's measurements, prefixed with the service if there are several services.
 fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
     let label = |one: &Measured| format!("{}{}", origin(finding, several, '/'), one.label);
-    // Performance data cannot say "at least", and a graph would show the size of the part as the count.
+    // Performance data cannot say "at least", and a graph would show the size of the part as the
+    // count.
     let known = |one: &Measured| {
         if finding.partial {
             Measured {

@@ -27,8 +27,8 @@ pub struct Check {
     /// Checks to run (all by default)
     #[arg(value_name = "NAME", value_parser = names())]
     names: Vec<String>,
-    /// Report WARNING outside this range (10, 10:, ~:10, 10:20) or inside it (@10:20); use NAME=RANGE with multiple
-    /// checks
+    /// Report WARNING outside this range (10, 10:, ~:10, 10:20) or inside it (@10:20); use
+    /// NAME=RANGE with multiple checks
     #[arg(short, long, value_name = "RANGE", allow_hyphen_values = true)]
     warning: Vec<String>,
     /// Report CRITICAL outside this range

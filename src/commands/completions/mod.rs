@@ -1,8 +1,9 @@
-//! `whizbang completions`: shell completion. The scripts only call back into whizbang, so they stay correct after
-//! upgrades.
+//! `whizbang completions`: shell completion. The scripts only call back into whizbang, so they stay
+//! correct after upgrades.
 //!
-//! A shell sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the number of words up to
-//! the cursor, followed by all words of the line. Each line of the answer is a candidate and its description.
+//! A shell sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the
+//! number of words up to the cursor, followed by all words of the line. Each line of the answer is
+//! a candidate and its description.
 
 mod answer;
 mod values;

@@ -1,6 +1,7 @@
 //! Completes argument values from the configuration or the database.
 //!
-//! A database lookup is one read on one connection, under an overall timeout that the server enforces too.
+//! A database lookup is one read on one connection, under an overall timeout that the server
+//! enforces too.
 
 use std::sync::Arc;
 use std::time::Duration;

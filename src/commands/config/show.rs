@@ -52,7 +52,8 @@ impl Show {
 /// The spaces between two columns.
 const GAP: usize = 2;
 
-/// Wraps a comma-separated list over several rows. Other values stay on one line so that they can be copied.
+/// Wraps a comma-separated list over several rows. Other values stay on one line so that they can
+/// be copied.
 fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
     let (Some(room), Some(list)) = (
         room,
@@ -77,10 +78,12 @@ pub static KIND: Kind<SettingRow> = Kind {
     doc: "One effective setting",
     columns: &[
         Column::new("setting", "setting name").shows(|row| row.key.into()),
-        Column::new("value", "setting value; passwords are never shown").shows(|row| row.value.clone().into()),
+        Column::new("value", "setting value; passwords are never shown")
+            .shows(|row| row.value.clone().into()),
         Column::new(
             "origin",
-            "source of the value: a flag, an environment variable, a profile, the configuration file or the default",
+            "source of the value: a flag, an environment variable, a profile, the configuration \
+             file or the default",
         )
         .wide()
         .shows(|row| row.origin.clone().into()),

@@ -31,8 +31,9 @@ enum Command {
     },
     /// Process the demo's waiting messages, as its service would
     ///
-    /// Simulates a recovered broker, so messages that failed with a broker error now succeed. Invalid messages
-    /// fail again. The worker finishes the messages it has claimed before it exits.
+    /// Simulates a recovered broker, so messages that failed with a broker error now succeed.
+    /// Invalid messages fail again. The worker finishes the messages it has claimed before it
+    /// exits.
     Work {
         /// How long to run; by default, until no more messages can be processed
         #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]

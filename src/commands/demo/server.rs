@@ -78,7 +78,8 @@ pub static KIND: Kind<ServerRow> = Kind {
     summary: &[],
 };
 
-/// Ensures that PostgreSQL's server programs are installed. If they are not, shows the install commands and asks first.
+/// Ensures that PostgreSQL's server programs are installed. If they are not, shows the install
+/// commands and asks first.
 pub(super) fn programs(console: &mut Console) -> Result<()> {
     let agree = |installation: &Installation| {
         let allowed = packages::allowed_beforehand();
@@ -95,7 +96,8 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
     packages::ensure(&[Package::Server], Binaries::look, agree).map(drop)
 }
 
-/// Returns the running server. Creates a new incident if there is none, the server was just started, or `fresh` is set.
+/// Returns the running server. Creates a new incident if there is none, the server was just
+/// started, or `fresh` is set.
 pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool) -> Result<Server> {
     let (server, started) = match Server::attach(&place.folder)? {
         Some(server) => (server, false),
@@ -113,8 +115,10 @@ pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool)
         }
         incident::create(&server).await?;
     } else {
-        console
-            .note("The demo server is already running. To reset the incident: whizbang demo start --fresh");
+        console.note(
+            "The demo server is already running. To reset the incident: whizbang demo start \
+             --fresh",
+        );
     }
     incident::keep_alive(&server).await?;
     place.write_config(&server)?;

@@ -8,7 +8,8 @@ pub(super) struct Step {
     pub words: fn(&TourIds) -> Vec<String>,
 }
 
-/// The tour, from the first look at the incident until the replayed messages have been processed and a canary has passed.
+/// The tour, from the first look at the incident until the replayed messages have been processed
+/// and a canary has passed.
 pub(super) const STEPS: &[Step] = &[
     Step {
         why: "Start with the overview. It shows what needs attention.",

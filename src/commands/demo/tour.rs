@@ -19,12 +19,14 @@ use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::ui::{Console, wait_for_enter};
 
-/// The only configuration variables that a step inherits. Others could point it at a different database.
+/// The only configuration variables that a step inherits. Others could point it at a different
+/// database.
 const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 
 /// Runs all steps, pausing between them on a terminal.
 ///
-/// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change was made.
+/// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change
+/// was made.
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
     let mut tour_ids = incident::tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
@@ -95,7 +97,8 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     ))
 }
 
-/// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there meanwhile.
+/// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there
+/// meanwhile.
 async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
     let ended = Cell::new(false);
     let waiting = async {

@@ -1,4 +1,5 @@
-//! `whizbang dlq campaigns`: the canary campaigns in which the service probes and releases held dead letters by itself.
+//! `whizbang dlq campaigns`: the canary campaigns in which the service probes and releases held
+//! dead letters by itself.
 
 use clap::Args;
 
@@ -21,7 +22,8 @@ pub struct Campaigns {
 }
 
 impl Campaigns {
-    /// Lists the campaigns, latest first, and the errors that have held dead letters but no campaign.
+    /// Lists the campaigns, latest first, and the errors that have held dead letters but no
+    /// campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = i64::from(self.limit);
         let found = context
@@ -54,7 +56,8 @@ impl Campaigns {
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in without {
             context.console.note(&format!(
-                "service '{service}' doesn't support campaigns, which were added to Whizbang in September 2026"
+                "service '{service}' doesn't support campaigns, which were added to Whizbang in \
+                 September 2026"
             ));
         }
         if empty {
@@ -65,7 +68,8 @@ impl Campaigns {
         if held {
             let release = command!("dlq release-cohort FINGERPRINT");
             context.console.note(&format!(
-                "run {release} to requeue all dead letters held for one error without waiting for a campaign"
+                "run {release} to requeue all dead letters held for one error without waiting for \
+                 a campaign"
             ));
         }
         Ok(status)
@@ -83,7 +87,8 @@ fn what_happens(cohort: &Cohort) -> String {
 pub static KIND: Kind<InService<Cohort>> = Kind {
     name: "campaign",
     version: 1,
-    doc: "The service's canary campaign for one error and build, or an error with held dead letters but no campaign",
+    doc: "The service's canary campaign for one error and build, or an error with held dead \
+          letters but no campaign",
     columns: &[
         InService::SERVICE,
         Column::new("fingerprint", "error fingerprint computed by the service")
@@ -92,53 +97,120 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
             "verdict",
             "probe result: pending, pass, fail, mixed or unknown; null if there is no campaign",
         )
-        .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.verdict.name()).into()),
+        .shows(|cohort| {
+            cohort
+                .campaign
+                .as_ref()
+                .map(|campaign| campaign.verdict.name())
+                .into()
+        }),
         Column::new(
             "held",
-            "number of dead letters the service still holds for this error, excluding those with an operator decision",
+            "number of dead letters the service still holds for this error, excluding those with \
+             an operator decision",
         )
         .right()
         .shows(|cohort| cohort.held.into()),
         Column::new("wave", "current release wave")
             .right()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.wave).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.wave)
+                    .into()
+            }),
         Column::new("started_at", "when the campaign started")
             .wide()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.started_at).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.started_at)
+                    .into()
+            }),
         Column::new("generation", "service build that runs the campaign")
             .wide()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.generation.clone()).into()),
-        Column::new("running", "whether the service is requeuing dead letters automatically, or is about to")
-            .wide()
-            .shows(|cohort| cohort.is_running().into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.generation.clone())
+                    .into()
+            }),
+        Column::new(
+            "running",
+            "whether the service is requeuing dead letters automatically, or is about to",
+        )
+        .wide()
+        .shows(|cohort| cohort.is_running().into()),
         Column::new("probes", "number of dead letters used as probes")
             .wide()
             .right()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.probes).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.probes)
+                    .into()
+            }),
         Column::new("probes_succeeded", "number of probes that succeeded")
             .wide()
             .right()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.succeeded).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.succeeded)
+                    .into()
+            }),
         Column::new("probes_failed", "number of probes that failed again")
             .wide()
             .right()
-            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.failed).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .map(|campaign| campaign.failed)
+                    .into()
+            }),
         Column::new("verdict_at", "when the verdict was reached")
             .wide()
-            .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.verdict_at).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .and_then(|campaign| campaign.verdict_at)
+                    .into()
+            }),
         Column::new("wave_started_at", "when the wave started")
             .wide()
-            .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.wave_started_at).into()),
-        Column::new("error", "first line of the error from one of the held dead letters")
-            .wide()
-            .shows(|cohort| cohort.error.as_deref().map(first_line).into()),
-        Column::new("stands", "description of the current status and the next step")
-            .wide()
-            .shows(|cohort| cohort.sentence().into()),
-        Column::new("what_happens", "status and next step, with the error from one of the held dead letters")
-            .whole()
-            .drawn()
-            .shows(|cohort| what_happens(cohort).into()),
+            .shows(|cohort| {
+                cohort
+                    .campaign
+                    .as_ref()
+                    .and_then(|campaign| campaign.wave_started_at)
+                    .into()
+            }),
+        Column::new(
+            "error",
+            "first line of the error from one of the held dead letters",
+        )
+        .wide()
+        .shows(|cohort| cohort.error.as_deref().map(first_line).into()),
+        Column::new(
+            "stands",
+            "description of the current status and the next step",
+        )
+        .wide()
+        .shows(|cohort| cohort.sentence().into()),
+        Column::new(
+            "what_happens",
+            "status and next step, with the error from one of the held dead letters",
+        )
+        .whole()
+        .drawn()
+        .shows(|cohort| what_happens(cohort).into()),
     ],
     id: "fingerprint",
     shape: Shape::List,

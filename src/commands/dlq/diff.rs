@@ -44,7 +44,8 @@ struct Letter {
 impl Diff {
     /// Compares body and metadata by value.
     ///
-    /// Fails with conflict (6) if an id leads to no dead letter, or if there is no body to compare with.
+    /// Fails with conflict (6) if an id leads to no dead letter, or if there is no body to compare
+    /// with.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let payload = Payload::new(context, self.raw)?;
         let mut seen = ViewedMessages::default();
@@ -61,7 +62,8 @@ impl Diff {
                 (name(&right), document(&right)?)
             }
             None => {
-                // The event store has only body and metadata, so the other parts cannot be compared.
+                // The event store has only body and metadata, so the other parts cannot be
+                // compared.
                 left_document.retain(|part, _| matches!(part.as_str(), BODY | METADATA));
                 left_document.entry(BODY).and_modify(without_envelope);
                 event(context, &left.incarnation).await?
@@ -162,7 +164,8 @@ fn name(letter: &Letter) -> String {
 const BODY: &str = "body";
 const METADATA: &str = "metadata";
 
-/// The contents of a dead letter under the names that `--where` uses, followed by the rest of its envelope.
+/// The contents of a dead letter under the names that `--where` uses, followed by the rest of its
+/// envelope.
 fn document(letter: &Letter) -> Result<Map<String, Value>> {
     let mut document = Map::new();
     if let Value::Object(mut envelope) = parsed(letter.stored.body.as_deref())? {
@@ -254,15 +257,25 @@ pub static KIND: Kind<Difference> = Kind {
     columns: &[
         Column::new(
             "path",
-            "path in `--where` syntax, starting with body, metadata, envelope (its other fields) or own_metadata (the dead letter's own metadata)",
+            "path in `--where` syntax, starting with body, metadata, envelope (its other fields) \
+             or own_metadata (the dead letter's own metadata)",
         )
         .shows(|difference| path_text(&difference.path).into()),
-        Column::new("change", "added (right only), removed (left only) or changed")
-            .shows(|difference| difference.change.name().into()),
-        Column::new("left", "left value; secrets are redacted unless --raw is used")
-            .shows(|difference| difference.left.clone().into()),
-        Column::new("right", "right value; secrets are redacted unless --raw is used")
-            .shows(|difference| difference.right.clone().into()),
+        Column::new(
+            "change",
+            "added (right only), removed (left only) or changed",
+        )
+        .shows(|difference| difference.change.name().into()),
+        Column::new(
+            "left",
+            "left value; secrets are redacted unless --raw is used",
+        )
+        .shows(|difference| difference.left.clone().into()),
+        Column::new(
+            "right",
+            "right value; secrets are redacted unless --raw is used",
+        )
+        .shows(|difference| difference.right.clone().into()),
     ],
     id: "path",
     shape: Shape::List,

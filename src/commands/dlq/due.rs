@@ -59,8 +59,8 @@ impl Due {
     }
 }
 
-/// The statuses that `--status` accepts here. The service fetches pending and recovering dead letters (facts §3.1), and
-/// the filter `undecided` includes them.
+/// The statuses that `--status` accepts here. The service fetches pending and recovering dead
+/// letters (facts §3.1), and the filter `undecided` includes them.
 const DUE: [RecoveryStatus; 3] = [
     RecoveryStatus::PENDING,
     RecoveryStatus::RECOVERING,
@@ -88,7 +88,8 @@ pub struct DueLetter {
 
 impl DueLetter {
     fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
-        // A dead letter without a recovery time is due at once, even if its dead-letter time is in the future.
+        // A dead letter without a recovery time is due at once, even if its dead-letter time is in
+        // the future.
         let due_at = letter
             .next_recovery_at
             .unwrap_or(letter.dead_lettered_at.min(now));
@@ -217,7 +218,8 @@ impl listing::List for DueLetters {
         });
         let without_instance = self.without_instance.iter().map(|service| {
             format!(
-                "no instance of {service} is running, so its dead letters won't be recovered until one starts"
+                "no instance of {service} is running, so its dead letters won't be recovered until \
+                 one starts"
             )
         });
         self.scan_notes
@@ -229,7 +231,8 @@ impl listing::List for DueLetters {
     }
 }
 
-/// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table is unknown.
+/// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table
+/// is unknown.
 fn step(row: &DeadLetter, next: Next) -> Option<PolicyStep> {
     (row.recovery_status != RecoveryStatus::RECOVERING && next != Next::Unknown)
         .then(|| next_step(row.failure_reason, row.recovery_attempts))
@@ -258,7 +261,8 @@ pub static KIND: Kind<InService<DueLetter>> = Kind {
     doc: "One dead letter that the service will recover automatically",
     columns: &[
         InService::SERVICE,
-        Column::new("dead_letter_id", "dead letter ID").shows(|due| due.letter.dead_letter_id.into()),
+        Column::new("dead_letter_id", "dead letter ID")
+            .shows(|due| due.letter.dead_letter_id.into()),
         Column::new(
             "due_at",
             "when it is or was due; the service scans for due dead letters every ten minutes",
@@ -267,33 +271,68 @@ pub static KIND: Kind<InService<DueLetter>> = Kind {
         .shows(|due| due.due_at.into()),
         Column::new(
             "what",
-            "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the source table is not recognized",
+            "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the \
+             source table is not recognized",
         )
         .shows(|due| step_name(due).into()),
-        Column::new("attempt", "next recovery attempt number and the maximum allowed")
-            .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
+        Column::new(
+            "attempt",
+            "next recovery attempt number and the maximum allowed",
+        )
+        .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
         Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|due| due.letter.failure_reason.to_string().into()),
-        Column::new("table", "source: outbox, inbox, perspective or broker").spare()
+        Column::new("table", "source: outbox, inbox, perspective or broker")
+            .spare()
             .shows(|due| table_name(&due.letter.source_table).into()),
-        Column::new("message_type", "message type; perspective_event for a projection").type_name()
-            .shows(|due| due.letter.message_type.clone().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered").wide().right()
+        Column::new(
+            "message_type",
+            "message type; perspective_event for a projection",
+        )
+        .type_name()
+        .shows(|due| due.letter.message_type.clone().into()),
+        Column::new("attempts", "number of attempts before it was dead-lettered")
+            .wide()
+            .right()
             .shows(|due| due.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered").spare()
+        Column::new("dead_lettered_at", "when the message was dead-lettered")
+            .spare()
             .shows(|due| due.letter.dead_lettered_at.into()),
-        Column::new("next_recovery_at", "scheduled recovery time; null means immediately").ahead().wide()
-            .shows(|due| due.letter.next_recovery_at.into()),
-        Column::new("outlook", "description of what the service will do with it").wide()
-            .shows(|due| due.letter.outlook(due.next, Some(due.service.as_str())).into()),
-        Column::new("recovery_attempts", "number of recovery attempts").wide().right()
+        Column::new(
+            "next_recovery_at",
+            "scheduled recovery time; null means immediately",
+        )
+        .ahead()
+        .wide()
+        .shows(|due| due.letter.next_recovery_at.into()),
+        Column::new("outlook", "description of what the service will do with it")
+            .wide()
+            .shows(|due| {
+                due.letter
+                    .outlook(due.next, Some(due.service.as_str()))
+                    .into()
+            }),
+        Column::new("recovery_attempts", "number of recovery attempts")
+            .wide()
+            .right()
             .shows(|due| due.letter.recovery_attempts.into()),
-        Column::new("message_id", "message ID (event_work_id for a perspective event)").wide()
-            .shows(|due| due.letter.source_id.into()),
-        Column::new("stream_id", "stream ID").wide().shows(|due| due.letter.stream_id.into()),
-        Column::new("generation", "service build that was running when it was dead-lettered").wide()
-            .shows(|due| due.letter.generation.clone().into()),
-        Column::new("error", "first 4,000 characters of the error").wide()
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .wide()
+        .shows(|due| due.letter.source_id.into()),
+        Column::new("stream_id", "stream ID")
+            .wide()
+            .shows(|due| due.letter.stream_id.into()),
+        Column::new(
+            "generation",
+            "service build that was running when it was dead-lettered",
+        )
+        .wide()
+        .shows(|due| due.letter.generation.clone().into()),
+        Column::new("error", "first 4,000 characters of the error")
+            .wide()
             .shows(|due| due.letter.error_text.clone().into()),
     ],
     id: "dead_letter_id",

@@ -36,8 +36,8 @@ pub struct Edit {
     /// ID of the dead letter or its message
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
-    /// Read the new body, or just its payload, from a file (`-` for standard input) instead of opening an editor [env:
-    /// VISUAL, EDITOR]
+    /// Read the new body, or just its payload, from a file (`-` for standard input) instead of
+    /// opening an editor [env: VISUAL, EDITOR]
     #[arg(long, value_name = "FILE")]
     body: Option<String>,
     #[command(flatten)]
@@ -47,7 +47,8 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// Edits the dead letter. Text from the editor is kept until it has been sent or the user declines.
+    /// Edits the dead letter. Text from the editor is kept until it has been sent or the user
+    /// declines.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut draft = None;
         let result = self.edit(context, &mut draft).await;
@@ -117,14 +118,16 @@ impl Edit {
         let mut changed = Vec::new();
         // No body means that there is an objection, which `changes::run` reports below.
         if let Some((old, seen)) = old {
-            // A fleet run writes nothing to the audit log, not even a view, so it shows no values from the body.
+            // A fleet run writes nothing to the audit log, not even a view, so it shows no values
+            // from the body.
             let shows_values = context.fleet_member().is_none();
             if shows_values {
                 seen.record(context, &why).await;
             } else if self.body.is_none() {
-                context
-                    .console
-                    .note("this command opens the body in your editor and sends the result as a new message");
+                context.console.note(
+                    "this command opens the body in your editor and sends the result as a new \
+                     message",
+                );
                 return Ok(Previewed::ready(1).into());
             }
             let before: Value = serde_json::from_str(&old).map_err(|error| {
@@ -258,7 +261,8 @@ fn parse(text: &str) -> Result<Value, String> {
     }
 }
 
-/// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise (facts §3.6).
+/// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise
+/// (facts §3.6).
 fn in_envelope(before: &Value, after: Value) -> Result<Value> {
     const KEYS: [&str; 3] = ["id", "p", "h"];
     if KEYS.iter().any(|key| before.get(key).is_none()) {

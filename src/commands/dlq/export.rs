@@ -23,14 +23,15 @@ use crate::view::Format;
 
 #[derive(Args, Clone, Debug)]
 #[command(
-    after_long_help = "Exports every column of the table, oldest dead letter first, as one JSON object per line or as CSV with \
-        `-o csv`. Use `whizbang dlq import` to load the file again.\n\nMessage bodies are exported as stored, \
-        including any secrets. CSV values are also written as stored, even those that a spreadsheet would run as \
-        a formula."
+    after_long_help = "Exports every column of the table, oldest dead letter first, as one JSON \
+                       object per line or as CSV with `-o csv`. Use `whizbang dlq import` to load \
+                       the file again.\n\nMessage bodies are exported as stored, including any \
+                       secrets. CSV values are also written as stored, even those that a \
+                       spreadsheet would run as a formula."
 )]
 pub struct Export {
-    /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every dead letter that
-    /// matches the filter
+    /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every
+    /// dead letter that matches the filter
     #[arg(value_name = "ID")]
     ids: Vec<String>,
     #[command(flatten)]
@@ -46,7 +47,8 @@ pub struct Export {
 }
 
 impl Export {
-    /// Writes the dead letters of one service, including recovered ones unless the filter excludes them.
+    /// Writes the dead letters of one service, including recovered ones unless the filter excludes
+    /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let form = match context.console.layout().format {
             Format::Table | Format::Ndjson => Form::Ndjson,
@@ -88,7 +90,8 @@ impl Export {
         let all = async |tx: &mut ReadTx<'_>| {
             dead_letter_copies::count(tx, &filter, only.as_deref(), &admitted).await
         };
-        // More dead letters may arrive before they are read, so a count of zero is treated as unknown.
+        // More dead letters may arrive before they are read, so a count of zero is treated as
+        // unknown.
         let expected = context
             .store
             .read(all)

@@ -19,15 +19,16 @@ use crate::store::record::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 #[command(
-    after_long_help = "Dead letters that already exist in the service are left unchanged, so you can safely rerun an interrupted \
-        import with the same file. Importing does not run any messages; use `whizbang replay` for that."
+    after_long_help = "Dead letters that already exist in the service are left unchanged, so you \
+                       can safely rerun an interrupted import with the same file. Importing does \
+                       not run any messages; use `whizbang replay` for that."
 )]
 pub struct Import {
     /// File created by `dlq export`; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: String,
-    /// Keep the original statuses, so the service immediately recovers pending dead letters. By default, dead letters
-    /// are imported as held unless they were recovered or given up
+    /// Keep the original statuses, so the service immediately recovers pending dead letters. By
+    /// default, dead letters are imported as held unless they were recovered or given up
     #[arg(long)]
     as_they_were: bool,
     #[command(flatten)]
@@ -58,7 +59,8 @@ impl Import {
             return Err(Error::new(
                 ExitStatus::Conflict,
                 format!(
-                    "the file contains {count} dead letters but --max-items is {most}; nothing was changed"
+                    "the file contains {count} dead letters but --max-items is {most}; nothing was \
+                     changed"
                 ),
             ));
         }

@@ -42,8 +42,8 @@ pub struct List {
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
-    /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only once for
-    /// each
+    /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only
+    /// once for each
     #[arg(
         long,
         value_name = "FILE",
@@ -262,22 +262,35 @@ pub static KIND: Kind<InService<ListedLetter>> = Kind {
     doc: "One dead letter",
     columns: &[
         InService::SERVICE,
-        Column::new("dead_letter_id", "dead letter ID").shows(|row| row.letter.dead_letter_id.into()),
-        Column::new("table", "source: outbox, inbox, perspective or broker").spare()
+        Column::new("dead_letter_id", "dead letter ID")
+            .shows(|row| row.letter.dead_letter_id.into()),
+        Column::new("table", "source: outbox, inbox, perspective or broker")
+            .spare()
             .shows(|row| table_name(&row.letter.source_table).into()),
-        Column::new("message_type", "message type; perspective_event for a projection").type_name()
-            .shows(|row| row.letter.message_type.clone().into()),
-        Column::new("failure_reason", "why the message was dead-lettered").spare()
+        Column::new(
+            "message_type",
+            "message type; perspective_event for a projection",
+        )
+        .type_name()
+        .shows(|row| row.letter.message_type.clone().into()),
+        Column::new("failure_reason", "why the message was dead-lettered")
+            .spare()
             .shows(|row| row.letter.failure_reason.to_string().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered").right().spare()
+        Column::new("attempts", "number of attempts before it was dead-lettered")
+            .right()
+            .spare()
             .shows(|row| row.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered").spare_last()
+        Column::new("dead_lettered_at", "when the message was dead-lettered")
+            .spare_last()
             .shows(|row| row.letter.dead_lettered_at.into()),
-        Column::new("status", "pending, recovering, held, recovered or given-up").spare()
+        Column::new("status", "pending, recovering, held, recovered or given-up")
+            .spare()
             .shows(|row| row.letter.recovery_status.to_string().into()),
         Column::new(
             "next",
-            "what happens next: service (automatic recovery), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery started but did not finish), given-up, done or unknown",
+            "what happens next: service (automatic recovery), held, held-until-deploy, \
+             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
+             started but did not finish), given-up, done or unknown",
         )
         .spare_last()
         .shows(|row| next_cell(row.next)),
@@ -288,31 +301,58 @@ pub static KIND: Kind<InService<ListedLetter>> = Kind {
         .ahead()
         .wide()
         .shows(|row| next_at(row.next).into()),
-        Column::new("signature", "error signature").wide()
-            .shows(|row| row.letter.error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("error", "first 4,000 characters of the error").below()
+        Column::new("signature", "error signature")
+            .wide()
+            .shows(|row| {
+                row.letter
+                    .error_text
+                    .as_deref()
+                    .and_then(signature)
+                    .map(|signature| signature.to_string())
+                    .into()
+            }),
+        Column::new("error", "first 4,000 characters of the error")
+            .below()
             .shows(|row| row.letter.error_text.clone().into()),
-        Column::new("message_id", "message ID (event_work_id for a perspective event)").wide()
-            .shows(|row| row.letter.source_id.into()),
-        Column::new("stream_id", "stream ID").wide().shows(|row| row.letter.stream_id.into()),
-        Column::new("destination", "destination of an outbox message").wide()
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .wide()
+        .shows(|row| row.letter.source_id.into()),
+        Column::new("stream_id", "stream ID")
+            .wide()
+            .shows(|row| row.letter.stream_id.into()),
+        Column::new("destination", "destination of an outbox message")
+            .wide()
             .shows(|row| row.letter.destination.clone().into()),
-        Column::new("perspective_name", "perspective name, for a projection").wide()
+        Column::new("perspective_name", "perspective name, for a projection")
+            .wide()
             .shows(|row| row.letter.perspective_name.clone().into()),
-        Column::new("generation", "service build that was running when it was dead-lettered").wide()
-            .shows(|row| row.letter.generation.clone().into()),
-        Column::new("recovery_attempts", "number of recovery attempts").wide().right()
+        Column::new(
+            "generation",
+            "service build that was running when it was dead-lettered",
+        )
+        .wide()
+        .shows(|row| row.letter.generation.clone().into()),
+        Column::new("recovery_attempts", "number of recovery attempts")
+            .wide()
+            .right()
             .shows(|row| row.letter.recovery_attempts.into()),
-        Column::new("recovered_at", "when it was recovered").wide()
+        Column::new("recovered_at", "when it was recovered")
+            .wide()
             .shows(|row| row.letter.recovered_at.into()),
-        Column::new("disposition", "the operator's decision").wide()
+        Column::new("disposition", "the operator's decision")
+            .wide()
             .shows(|row| row.letter.disposition.to_string().into()),
-        Column::new("fingerprint", "error fingerprint computed by the service").wide()
+        Column::new("fingerprint", "error fingerprint computed by the service")
+            .wide()
             .shows(|row| row.letter.error_fingerprint.clone().into()),
         VERDICT.shows(|row| verdict_cell(row.judgement.as_ref())),
         RULE.shows(|row| rule_cell(row.judgement.as_ref())),
         ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
-        Column::new("tenant", "the message's tenant; null if it has none").wide()
+        Column::new("tenant", "the message's tenant; null if it has none")
+            .wide()
             .needs(Lookup::Tenant)
             .shows(|row| row.tenant.clone().into()),
     ],

@@ -52,8 +52,9 @@ pub enum Command {
     Campaigns(campaigns::Campaigns),
     /// Replay dead letters so that their messages run again
     ///
-    /// A replayed message keeps its id, so a receiver that has already seen it drops it as a duplicate (within 30
-    /// days by default). A replayed inbox message goes behind any that are waiting in its stream.
+    /// A replayed message keeps its id, so a receiver that has already seen it drops it as a
+    /// duplicate (within 30 days by default). A replayed inbox message goes behind any that are
+    /// waiting in its stream.
     Replay(Box<crate::commands::replay::Replay>),
     /// Edit a dead letter's body and send it as a new message
     Edit(Box<edit::Edit>),

@@ -16,7 +16,9 @@ use crate::flags::reason::ChangeFlags;
 
 #[derive(Args, Clone, Debug)]
 #[command(override_usage = "whizbang dlq note [OPTIONS] [ID]... TEXT")]
-#[command(mut_arg("ids", |arg| arg.help("Dead letter IDs, followed by a one-line note; `-` reads IDs from standard input. Without IDs, applies to every dead letter that matches the filter")))]
+#[command(mut_arg("ids", |arg| arg.help("Dead letter IDs, followed by a one-line note; `-` reads \
+                                         IDs from standard input. Without IDs, applies to every \
+                                         dead letter that matches the filter")))]
 pub struct Note {
     #[command(flatten)]
     selection: Selection<DeadLetterFlags>,

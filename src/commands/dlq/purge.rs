@@ -1,5 +1,5 @@
-//! `whizbang dlq purge`: deletes dead letters that were recovered or given up long ago. Their rows are saved in the
-//! audit log, from which `dlq restore` restores them.
+//! `whizbang dlq purge`: deletes dead letters that were recovered or given up long ago. Their rows
+//! are saved in the audit log, from which `dlq restore` restores them.
 
 use std::time::Duration;
 
@@ -37,8 +37,12 @@ pub struct Purge {
 impl Purge {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if !self.filter.given().contains_key("older-than") {
-            return Err(Error::usage("purge requires --older-than because it only deletes old dead letters").hint(
-                "for example, `--older-than 90d` selects messages that were dead-lettered (and recovered, if applicable) over 90 days ago",
+            return Err(Error::usage(
+                "purge requires --older-than because it only deletes old dead letters",
+            )
+            .hint(
+                "for example, `--older-than 90d` selects messages that were dead-lettered (and \
+                 recovered, if applicable) over 90 days ago",
             ));
         }
         let selection =

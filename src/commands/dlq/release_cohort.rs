@@ -1,4 +1,5 @@
-//! `whizbang dlq release-cohort`: has the service requeue all dead letters that it holds for one error.
+//! `whizbang dlq release-cohort`: has the service requeue all dead letters that it holds for one
+//! error.
 
 use std::time::Duration;
 
@@ -40,7 +41,8 @@ impl ReleaseCohort {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.bulk.splits() {
             return Err(Error::usage(
-                "the service releases a cohort in one step; remove --chunk and any rate-limiting flags",
+                "the service releases a cohort in one step; remove --chunk and any rate-limiting \
+                 flags",
             ));
         }
         let fingerprint = self.fingerprint.trim().to_owned();

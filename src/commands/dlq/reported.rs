@@ -14,7 +14,8 @@ use crate::ui::Destination;
 
 /// Replaces the dead letters in the file with `found`, and returns those that it didn't have.
 ///
-/// A file that cannot be read or written is an error, because a dead letter might otherwise go unreported.
+/// A file that cannot be read or written is an error, because a dead letter might otherwise go
+/// unreported.
 pub fn record(file: &Path, found: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let known = read(file).map_err(|cause| file_error("read", file, cause))?;
     let found: BTreeSet<Uuid> = found.iter().copied().collect();

@@ -119,7 +119,8 @@ impl Show {
             let closed = found.elsewhere.unreadable.iter();
             warnings.extend(closed.map(|schema| {
                 format!(
-                    "no permission to read schema '{schema}', which may contain a copy of this dead letter"
+                    "no permission to read schema '{schema}', which may contain a copy of this \
+                     dead letter"
                 )
             }));
         }
@@ -334,15 +335,24 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
     doc: "One dead letter in full",
     columns: &[
         InService::SERVICE,
-        Column::new("summary", "what failed, when and with which error").drawn().headline()
+        Column::new("summary", "what failed, when and with which error")
+            .drawn()
+            .headline()
             .shows(|row| row.summary().into()),
-        Column::new("dead_letter_id", "dead letter ID").shows(|row| row.letter().dead_letter_id.into()),
-        Column::new("message_id", "message ID (event_work_id for a perspective event)")
-            .shows(|row| row.letter().source_id.into()),
+        Column::new("dead_letter_id", "dead letter ID")
+            .shows(|row| row.letter().dead_letter_id.into()),
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .shows(|row| row.letter().source_id.into()),
         Column::new("table", "source: outbox, inbox, perspective or broker")
             .shows(|row| table_name(&row.letter().source_table).into()),
-        Column::new("message_type", "message type; perspective_event for a projection")
-            .shows(|row| row.letter().message_type.clone().into()),
+        Column::new(
+            "message_type",
+            "message type; perspective_event for a projection",
+        )
+        .shows(|row| row.letter().message_type.clone().into()),
         Column::new("stream_id", "stream ID").shows(|row| row.letter().stream_id.into()),
         Column::new("destination", "destination of an outbox message")
             .shows(|row| row.letter().destination.clone().into()),
@@ -350,21 +360,36 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             .shows(|row| row.letter().perspective_name.clone().into()),
         Column::new("event_id", "ID of the event, for a projection")
             .shows(|row| row.incarnation.event_id.into()),
-        Column::new("at_most_once", "the schedule, if the message is a scheduled occurrence that must run at most once")
-            .shows(|row| row.incarnation.at_most_once.clone().into()),
+        Column::new(
+            "at_most_once",
+            "the schedule, if the message is a scheduled occurrence that must run at most once",
+        )
+        .shows(|row| row.incarnation.at_most_once.clone().into()),
         Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|row| row.letter().failure_reason.to_string().into()),
-        Column::new("attempts", "number of attempts before it was dead-lettered").shows(|row| row.letter().attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered").labelled("Dead-lettered").shows(|row| row.letter().dead_lettered_at.into()),
-        Column::new("dead_lettered_by", "instance that dead-lettered the message; null if an operator did").wide()
-            .shows(|row| row.letter().dead_lettered_by.into()),
-        Column::new("generation", "service build that was running when it was dead-lettered")
-            .shows(|row| row.letter().generation.clone().into()),
+        Column::new("attempts", "number of attempts before it was dead-lettered")
+            .shows(|row| row.letter().attempts.into()),
+        Column::new("dead_lettered_at", "when the message was dead-lettered")
+            .labelled("Dead-lettered")
+            .shows(|row| row.letter().dead_lettered_at.into()),
+        Column::new(
+            "dead_lettered_by",
+            "instance that dead-lettered the message; null if an operator did",
+        )
+        .wide()
+        .shows(|row| row.letter().dead_lettered_by.into()),
+        Column::new(
+            "generation",
+            "service build that was running when it was dead-lettered",
+        )
+        .shows(|row| row.letter().generation.clone().into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
             .shows(|row| row.letter().recovery_status.to_string().into()),
         Column::new(
             "next",
-            "what happens next: service (automatic recovery), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery started but did not finish), given-up, done or unknown",
+            "what happens next: service (automatic recovery), held, held-until-deploy, \
+             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
+             started but did not finish), given-up, done or unknown",
         )
         .labelled("Recovery")
         .shows(|row| next_cell(row.next)),
@@ -375,56 +400,118 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
         .ahead()
         .wide()
         .shows(|row| next_at(row.next).into()),
-        Column::new("outlook", "description of what the service will do with it automatically").lead().labelled("What's next")
-            .shows(|row| if row.incarnation.never_ran() { format!("nothing; {NEVER_RAN}").into() } else { row.letter().outlook(row.next, None).into() }),
-        Column::new("never_ran", "true if maintenance marked it as recovered without running it; otherwise null")
-            .shows(|row| row.incarnation.never_ran().then_some(true).into()),
+        Column::new(
+            "outlook",
+            "description of what the service will do with it automatically",
+        )
+        .lead()
+        .labelled("What's next")
+        .shows(|row| {
+            if row.incarnation.never_ran() {
+                format!("nothing; {NEVER_RAN}").into()
+            } else {
+                row.letter().outlook(row.next, None).into()
+            }
+        }),
+        Column::new(
+            "never_ran",
+            "true if maintenance marked it as recovered without running it; otherwise null",
+        )
+        .shows(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(
             "replay",
-            "what `replay` would do without extra flags, or why it would refuse; null if this could not be determined",
+            "what `replay` would do without extra flags, or why it would refuse; null if this \
+             could not be determined",
         )
         .lead()
         .needs(Lookup::ReplayPlan)
         .shows(|row| row.replay.as_ref().map(Outlook::sentence).into()),
-        Column::new("recovery_attempts", "number of recovery attempts").wide()
+        Column::new("recovery_attempts", "number of recovery attempts")
+            .wide()
             .shows(|row| row.letter().recovery_attempts.into()),
         Column::new("last_recovery_at", "when the last recovery started")
             .shows(|row| row.incarnation.last_recovery_at.into()),
-        Column::new("recovered_at", "when it was recovered").shows(|row| row.letter().recovered_at.into()),
-        Column::new("retried_on_generations", "service builds on which it was retried").labelled("Retried on")
-            .shows(|row| row.incarnation.retried_on_generations.clone().into()),
-        Column::new("disposition", "the operator's decision").wide()
+        Column::new("recovered_at", "when it was recovered")
+            .shows(|row| row.letter().recovered_at.into()),
+        Column::new(
+            "retried_on_generations",
+            "service builds on which it was retried",
+        )
+        .labelled("Retried on")
+        .shows(|row| row.incarnation.retried_on_generations.clone().into()),
+        Column::new("disposition", "the operator's decision")
+            .wide()
             .shows(|row| row.letter().disposition.to_string().into()),
-        Column::new("operator_actor", "the last operator to act on it").labelled("Operator")
+        Column::new("operator_actor", "the last operator to act on it")
+            .labelled("Operator")
             .shows(|row| row.incarnation.operator_actor.clone().into()),
-        Column::new("operator_notes", "notes added by operators").labelled("Notes")
+        Column::new("operator_notes", "notes added by operators")
+            .labelled("Notes")
             .shows(|row| row.incarnation.operator_notes.clone().into()),
         Column::new(
             "also_in",
             "other schemas that contain the same dead letter, and whether it was recovered there",
         )
-        .shows(|row| row.copies.as_ref().map(|copies| copies.iter().map(place).collect::<Vec<_>>()).into()),
-        Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes").wide()
-            .shows(|row| row.incarnation.body_bytes.into()),
-        Column::new("signature", "error signature, computed from the first 4,000 characters")
-            .shows(|row| row.letter().error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("fingerprint", "error fingerprint computed by the service").wide()
+        .shows(|row| {
+            row.copies
+                .as_ref()
+                .map(|copies| copies.iter().map(place).collect::<Vec<_>>())
+                .into()
+        }),
+        Column::new(
+            "envelope_bytes",
+            "size of the stored envelope on disk, in bytes",
+        )
+        .wide()
+        .shows(|row| row.incarnation.body_bytes.into()),
+        Column::new(
+            "signature",
+            "error signature, computed from the first 4,000 characters",
+        )
+        .shows(|row| {
+            row.letter()
+                .error_text
+                .as_deref()
+                .and_then(signature)
+                .map(|signature| signature.to_string())
+                .into()
+        }),
+        Column::new("fingerprint", "error fingerprint computed by the service")
+            .wide()
             .shows(|row| row.letter().error_fingerprint.clone().into()),
         Column::new(
             "campaign",
-            "verdict, build and status of the service's latest canary campaign for this error; null if there is none",
+            "verdict, build and status of the service's latest canary campaign for this error; \
+             null if there is none",
         )
         .shows(|row| row.campaign.as_ref().and_then(campaign).into()),
-        Column::new("error", "full error text").shows(|row| row.incarnation.whole_error.clone().into()),
-        Column::new("stack", "stack frames that the service stored separately, innermost first")
-            .shows(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
+        Column::new("error", "full error text")
+            .shows(|row| row.incarnation.whole_error.clone().into()),
+        Column::new(
+            "stack",
+            "stack frames that the service stored separately, innermost first",
+        )
+        .shows(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
         Column::new(
             "envelope",
             "the body with its metadata; only with --payload (redacted) or --raw (as stored)",
         )
-        .shows(|row| row.payload.as_ref().map(|payload| payload.cell(row.stored.body.clone())).into()),
-        Column::new("metadata", "metadata of the dead letter itself; only with --payload or --raw")
-            .shows(|row| row.payload.as_ref().map(|payload| payload.cell(row.stored.metadata.clone())).into()),
+        .shows(|row| {
+            row.payload
+                .as_ref()
+                .map(|payload| payload.cell(row.stored.body.clone()))
+                .into()
+        }),
+        Column::new(
+            "metadata",
+            "metadata of the dead letter itself; only with --payload or --raw",
+        )
+        .shows(|row| {
+            row.payload
+                .as_ref()
+                .map(|payload| payload.cell(row.stored.metadata.clone()))
+                .into()
+        }),
     ],
     id: "dead_letter_id",
     shape: Shape::Record,

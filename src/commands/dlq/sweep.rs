@@ -1,5 +1,5 @@
-//! `whizbang dlq sweep`: triggers the recovery that the service runs when a new build starts, but with a plan and a
-//! record.
+//! `whizbang dlq sweep`: triggers the recovery that the service runs when a new build starts, but
+//! with a plan and a record.
 
 use clap::Args;
 use serde_json::json;
@@ -23,7 +23,8 @@ use crate::store::record::bulk::Members;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("generations", |arg| arg.long("died-under")))]
 pub struct Sweep {
-    /// Service build to run the sweep for; dead letters already swept for this build are left unchanged
+    /// Service build to run the sweep for; dead letters already swept for this build are left
+    /// unchanged
     #[arg(long, value_name = "TAG")]
     generation: String,
     #[command(flatten)]
@@ -59,9 +60,9 @@ impl Sweep {
             generation.clone(),
         );
         context.console.warn(&format!(
-            "the service requeues recovered messages at the end of their streams, and Whizbang versions before October \
-            2026 also drop the scope, event flag, flags, handler name, envelope type and partition; {} with the same \
-            filter preserves more",
+            "the service requeues recovered messages at the end of their streams, and Whizbang \
+             versions before October 2026 also drop the scope, event flag, flags, handler name, \
+             envelope type and partition; {} with the same filter preserves more",
             command!("replay")
         ));
         let verb = Sweeping {

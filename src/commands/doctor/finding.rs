@@ -58,7 +58,8 @@ impl Finding {
     }
 }
 
-/// Turns a failed check into a finding so that the others still run. Only an unavailable server (8) remains an error.
+/// Turns a failed check into a finding so that the others still run. Only an unavailable server (8)
+/// remains an error.
 pub fn isolated(check: &'static str, result: Result<Vec<Finding>>) -> Result<Vec<Finding>> {
     match result {
         Ok(findings) => Ok(findings),

@@ -69,12 +69,17 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     };
     let local = matches!(store.target().server.host.value, Host::Socket(_));
     Ok(vec![
-        tls(store.is_encrypted().await?, local, "encrypted up to the pooler"),
+        tls(
+            store.is_encrypted().await?,
+            local,
+            "encrypted up to the pooler",
+        ),
         Finding::new(
             Status::Note,
             "pooler",
             format!(
-                "connected through a pooler, which works for everything except `migrate run`; the pooler's connection to the server is {behind}"
+                "connected through a pooler, which works for everything except `migrate run`; the \
+                 pooler's connection to the server is {behind}"
             ),
         )
         .remedy("connect directly to the server for `migrate run`"),
@@ -165,9 +170,13 @@ fn sessions(server: &Server) -> Finding {
     Finding::new(
         Status::Note,
         "sessions",
-        "other roles' sessions are not visible, so live instances are detected only by heartbeat and lock",
+        "other roles' sessions are not visible, so live instances are detected only by heartbeat \
+         and lock",
     )
-    .remedy(format!("GRANT pg_read_all_stats TO {};", quoted(&server.role)))
+    .remedy(format!(
+        "GRANT pg_read_all_stats TO {};",
+        quoted(&server.role)
+    ))
 }
 
 /// `server` was read at some moment between `before` and `after`, all in microseconds since 1970.

@@ -88,7 +88,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         .read_of(service, async |tx| {
             let mut around = streams::circumstances(tx).await?;
             if parts::bound(tx, Part::Outbox).is_some() {
-                let gap = "the outbox is too large to check quickly for messages that are overdue for grouping; use `--thorough`";
+                let gap = "the outbox is too large to check quickly for messages that are overdue \
+                           for grouping; use `--thorough`";
                 return Ok(hindrances(&around, tx.capabilities(), Some(gap)));
             }
             let outbox = BlockedFilter {
@@ -98,7 +99,11 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
             };
             let found = streams::blocked(tx, &outbox, None, &around, 0).await?;
             around.grouped = found.grouped;
-            Ok(hindrances(&around, tx.capabilities(), found.gaps.first().map(String::as_str)))
+            Ok(hindrances(
+                &around,
+                tx.capabilities(),
+                found.gaps.first().map(String::as_str),
+            ))
         })
         .await;
     findings.extend(isolated("inbox-claims", found)?);
@@ -178,11 +183,14 @@ fn era(capabilities: &Capabilities) -> Finding {
     if capabilities.dead_letters() {
         return Finding::ok("era", text);
     }
-    Finding::new(Status::Warning, "era", text)
-        .remedy("upgrade the service's Whizbang library to June 2026 or later; until then, failing messages are retried indefinitely")
+    Finding::new(Status::Warning, "era", text).remedy(
+        "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
+         messages are retried indefinitely",
+    )
 }
 
-/// Reports unknown objects. `tried` has what went wrong in the trial of the service's functions, if anything.
+/// Reports unknown objects. `tried` has what went wrong in the trial of the service's functions, if
+/// anything.
 fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Finding> {
     let finding = |status, trial: &str| {
         Finding::new(
@@ -272,7 +280,8 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
     findings
 }
 
-/// Whether the name is that of a copy which `REINDEX CONCURRENTLY` makes, such as `idx_ccnew` or `idx_ccold1`.
+/// Whether the name is that of a copy which `REINDEX CONCURRENTLY` makes, such as `idx_ccnew` or
+/// `idx_ccold1`.
 fn is_reindex_leftover(name: &str) -> bool {
     let name = name
         .trim_end_matches('"')
@@ -293,10 +302,15 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
     if live > 0 {
         return Finding::ok("instances", text);
     }
-    Finding::new(Status::Warning, "instances", format!("{text}; no instance is processing waiting messages"))
-        .remedy(
-            "start the service; if it is already running, check its logs to see why heartbeats are missing",
-        )
+    Finding::new(
+        Status::Warning,
+        "instances",
+        format!("{text}; no instance is processing waiting messages"),
+    )
+    .remedy(
+        "start the service; if it is already running, check its logs to see why heartbeats are \
+         missing",
+    )
 }
 
 fn twins(twins: &Twins) -> Finding {
@@ -354,7 +368,10 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     );
     let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
     let finding = Finding::new(Status::Warning, CHECK, text)
-        .remedy("delete them, because they contain payloads and the service may recover the dead letters:")
+        .remedy(
+            "delete them, because they contain payloads and the service may recover the dead \
+             letters:",
+        )
         .remedy(erase.line());
     Ok(vec![finding])
 }
@@ -363,18 +380,26 @@ fn unplaced(found: &OddRows) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
     match count {
-        0 => Finding::ok("outbox-position", "every waiting outbox message has a position"),
+        0 => Finding::ok(
+            "outbox-position",
+            "every waiting outbox message has a position",
+        ),
         count => Finding::new(
             Status::Problem,
             "outbox-position",
             format!(
                 "{} no position and may be published twice: {}",
-                counted(*count, "waiting outbox message has", "waiting outbox messages have"),
+                counted(
+                    *count,
+                    "waiting outbox message has",
+                    "waiting outbox messages have"
+                ),
                 ids.join(", ")
             ),
         )
         .remedy(
-            "find out what inserted them; a row is assigned a position when the INSERT omits that column",
+            "find out what inserted them; a row is assigned a position when the INSERT omits that \
+             column",
         ),
     }
 }
@@ -430,8 +455,8 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
     findings
 }
 
-/// Reports inbox messages that have no state row. The suggested command names the earliest ones, because no list shows
-/// them.
+/// Reports inbox messages that have no state row. The suggested command names the earliest ones,
+/// because no list shows them.
 fn stateless(found: &OddRows, service: &str) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();

@@ -38,7 +38,8 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         Finding::new(Status::Problem, "row-security", text)
             .remedy("connect as the table owner or a role with BYPASSRLS")
             .remedy(
-                "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
+                "if this role is meant to see only some rows, use `--partial-view` or \
+                 `partial_view = true`",
             ),
     ])
 }

@@ -1,6 +1,7 @@
 //! Groups the hits of a search.
 //!
-//! Rows of one table that contain the text in the same field become one line, with one command for all of them.
+//! Rows of one table that contain the text in the same field become one line, with one command for
+//! all of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -28,12 +28,14 @@ use crate::store::service::sagas;
 use crate::store::service::sagas::library;
 use crate::view::{Column, InService, Kind, Shape, Summary};
 
-/// The largest group that is judged for a replay. More would take long, and `dlq list` suits them better.
+/// The largest group that is judged for a replay. More would take long, and `dlq list` suits them
+/// better.
 const MAX_JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Find {
-    /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain all the words
+    /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain
+    /// all the words
     #[arg(value_name = "TEXT", required_unless_present = "tenant")]
     text: Vec<String>,
     /// Only this tenant's messages
@@ -173,7 +175,8 @@ impl Find {
                     .iter()
                     .all(|hit| sought.admits_tenant(hit.tenant.as_deref()))
             });
-            // An index hit is the answer. A text search would only add the many messages that mention the id.
+            // An index hit is the answer. A text search would only add the many messages that
+            // mention the id.
             if !results.groups.is_empty() {
                 return Ok(results);
             }
@@ -224,14 +227,16 @@ impl Find {
         Ok(())
     }
 
-    /// The sagas whose id is the text. A failing query is ignored here, because other commands report it.
+    /// The sagas whose id is the text. A failing query is ignored here, because other commands
+    /// report it.
     async fn sagas(&self, context: &mut Context<'_>, sought: &Search) -> Result<Vec<Group>> {
         let mut found = Vec::new();
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
         }
         let mut definitions = context.settings.sagas.shown().value.clone();
-        // The ids of the library's sagas are UUIDs, so other searches needn't look for their tables.
+        // The ids of the library's sagas are UUIDs, so other searches needn't look for their
+        // tables.
         if context.settings.library_sagas.value && parse_uuid(sought.phrase.text()).is_ok() {
             let library = context
                 .store
@@ -397,10 +402,13 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
     doc: "Rows from one source that match the text in the same field",
     columns: &[
         InService::SERVICE,
-        Column::new("count", "number of matches").right().shows(|line| line.group.count().into()),
+        Column::new("count", "number of matches")
+            .right()
+            .shows(|line| line.group.count().into()),
         Column::new(
             "place",
-            "where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID, also event, stream, operation, schedule, instance, record or saga",
+            "where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID, \
+             also event, stream, operation, schedule, instance, record or saga",
         )
         .shows(|line| line.group.place_name().into()),
         Column::new(
@@ -409,22 +417,56 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
         )
         .wide()
         .shows(|line| line.group.found_in().into()),
-        Column::new("at", "when the newest match was dead-lettered or stored").wide()
+        Column::new("at", "when the newest match was dead-lettered or stored")
+            .wide()
             .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
-        Column::new("standing", "status of the matches, with counts if they differ").wide()
-            .shows(|line| line.group.standing().into()),
-        Column::new("id", "ID of the first match (failed messages first, then newest)").wide()
-            .shows(|line| line.group.first_id().into()),
-        Column::new("ids", "IDs of all matches").wide().shows(|line| line.group.ids().into()),
-        Column::new("message_type", "message type of the first match, or the perspective name for a projection").wide()
-            .shows(|line| line.group.hits().first().and_then(|hit| hit.message_type.clone()).into()),
-        Column::new("stream_id", "stream ID of the first match").wide()
-            .shows(|line| line.group.hits().first().and_then(|hit| hit.stream_id).into()),
-        Column::new("summary", "the type, tenant and status of the matches").drawn()
+        Column::new(
+            "standing",
+            "status of the matches, with counts if they differ",
+        )
+        .wide()
+        .shows(|line| line.group.standing().into()),
+        Column::new(
+            "id",
+            "ID of the first match (failed messages first, then newest)",
+        )
+        .wide()
+        .shows(|line| line.group.first_id().into()),
+        Column::new("ids", "IDs of all matches")
+            .wide()
+            .shows(|line| line.group.ids().into()),
+        Column::new(
+            "message_type",
+            "message type of the first match, or the perspective name for a projection",
+        )
+        .wide()
+        .shows(|line| {
+            line.group
+                .hits()
+                .first()
+                .and_then(|hit| hit.message_type.clone())
+                .into()
+        }),
+        Column::new("stream_id", "stream ID of the first match")
+            .wide()
+            .shows(|line| {
+                line.group
+                    .hits()
+                    .first()
+                    .and_then(|hit| hit.stream_id)
+                    .into()
+            }),
+        Column::new("summary", "the type, tenant and status of the matches")
+            .drawn()
             .shows(|line| line.group.summary().into()),
-        Column::new("next", "the next command to run, and what to know before running it")
-            .shows(|line| line.group.next(&line.service, &line.sought).into()),
-        Column::new("tenants", "tenants of the matches").wide().shows(|line| line.group.tenants().into()),
+        Column::new(
+            "next",
+            "the next command to run, and what to know before running it",
+        )
+        .shows(|line| line.group.next(&line.service, &line.sought).into()),
+        Column::new("tenants", "tenants of the matches")
+            .wide()
+            .shows(|line| line.group.tenants().into()),
     ],
     id: "id",
     shape: Shape::Advice,
@@ -433,7 +475,8 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
         ("within", "the search timeout"),
         (
             "searched",
-            "the sources searched, in order, with the number of rows examined and whether the search was complete; empty if the ID was found through an index",
+            "the sources searched, in order, with the number of rows examined and whether the \
+             search was complete; empty if the ID was found through an index",
         ),
     ],
 };

@@ -1,5 +1,5 @@
-//! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only our own schema, not a
-//! service.
+//! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only
+//! our own schema, not a service.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -168,44 +168,71 @@ pub static KIND: Kind<InService<Finding>> = Kind {
     version: 1,
     doc: "One finding: an invariant violation and its current state",
     columns: &[
-        Column::new("finding_id", "finding ID").spare_last().shows(|finding| finding.finding_id.into()),
-        Column::new("invariant", "invariant name").whole().shows(|finding| finding.invariant.clone().into()),
-        Column::new("key", "what violated the invariant: a saga, a message or the key returned by the query").whole()
-            .shows(|finding| finding.key.clone().into()),
+        Column::new("finding_id", "finding ID")
+            .spare_last()
+            .shows(|finding| finding.finding_id.into()),
+        Column::new("invariant", "invariant name")
+            .whole()
+            .shows(|finding| finding.invariant.clone().into()),
+        Column::new(
+            "key",
+            "what violated the invariant: a saga, a message or the key returned by the query",
+        )
+        .whole()
+        .shows(|finding| finding.key.clone().into()),
         Column::new(
             "state",
-            "open, closed (not found by the latest check) or resolved (resolved by an operator and unchanged since)",
-        ).shows(|finding| finding.state.clone().into()),
-        Column::new("severity", "warning or critical").spare()
+            "open, closed (not found by the latest check) or resolved (resolved by an operator and \
+             unchanged since)",
+        )
+        .shows(|finding| finding.state.clone().into()),
+        Column::new("severity", "warning or critical")
+            .spare()
             .shows(|finding| finding.severity.clone().into()),
-        Column::new("first_seen_at", "when it was first seen").spare_last()
+        Column::new("first_seen_at", "when it was first seen")
+            .spare_last()
             .shows(|finding| finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when it was last seen").spare()
+        Column::new("last_seen_at", "when it was last seen")
+            .spare()
             .shows(|finding| finding.last_seen_at.into()),
         Column::new("saga_id", "the related saga").shows(|finding| finding.saga_id.clone().into()),
-        Column::new("occurrences", "number of checks that found it").right().spare()
+        Column::new("occurrences", "number of checks that found it")
+            .right()
+            .spare()
             .shows(|finding| finding.occurrences.into()),
-        Column::new("details", "latest details returned by the query").spare()
+        Column::new("details", "latest details returned by the query")
+            .spare()
             .shows(|finding| finding.details.clone().into()),
-        Column::new("service", "service schema").wide()
+        Column::new("service", "service schema")
+            .wide()
             .shows(|finding| finding.row.service.clone().into()),
-        Column::new("saga", "name of the saga").wide().shows(|finding| finding.saga.clone().into()),
-        Column::new("repair", "compensate, probe-and-complete or human").wide()
+        Column::new("saga", "name of the saga")
+            .wide()
+            .shows(|finding| finding.saga.clone().into()),
+        Column::new("repair", "compensate, probe-and-complete or human")
+            .wide()
             .shows(|finding| finding.repair.clone().into()),
-        Column::new("reopened", "number of times it was reopened").wide().right()
+        Column::new("reopened", "number of times it was reopened")
+            .wide()
+            .right()
             .shows(|finding| finding.reopened.into()),
-        Column::new("changed_at", "when it entered its current state").wide()
+        Column::new("changed_at", "when it entered its current state")
+            .wide()
             .shows(|finding| finding.changed_at.into()),
-        Column::new("checked_at", "when it was last checked").wide()
+        Column::new("checked_at", "when it was last checked")
+            .wide()
             .shows(|finding| finding.checked_at.into()),
         Column::new(
             "needs_approval",
             "whether resolving it requires approval because money is at risk",
         )
-        .wide().shows(|finding| finding.needs_approval.into()),
-        Column::new("evidence", "evidence provided when it was resolved").wide()
+        .wide()
+        .shows(|finding| finding.needs_approval.into()),
+        Column::new("evidence", "evidence provided when it was resolved")
+            .wide()
             .shows(|finding| finding.evidence.clone().into()),
-        Column::new("operation_id", "the operation that resolved it").wide()
+        Column::new("operation_id", "the operation that resolved it")
+            .wide()
             .shows(|finding| finding.operation_id.into()),
     ],
     id: "finding_id",

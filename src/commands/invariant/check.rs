@@ -40,9 +40,11 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks each invariant of each service in its own transaction, so that a failed query does not stop the others.
+    /// Checks each invariant of each service in its own transaction, so that a failed query does
+    /// not stop the others.
     ///
-    /// Exits with 1 if there are unsettled violations, or else with 3 if an invariant could not be checked.
+    /// Exits with 1 if there are unsettled violations, or else with 3 if an invariant could not be
+    /// checked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
         let invariants = selection::named(context, &self.names)?;
@@ -61,7 +63,8 @@ impl Check {
         };
         loop {
             let checked = async {
-                // A restart of the server releases the lock, and another run may have taken it since.
+                // A restart of the server releases the lock, and another run may have taken it
+                // since.
                 if lock.still_held().await.is_err() {
                     let Some(again) = self.alone.lock(context, &round.locks()).await? else {
                         return Ok(None);
@@ -181,7 +184,8 @@ async fn check(
         Ok(Some(answer)) => Ok(result(Verdict::Violated, Some(answer), None)),
         Ok(None) => Ok(result(Verdict::NotApplicable, None, None)),
         Err(error) => {
-            // The query may have killed only its own session. Give up only if the server itself is gone.
+            // The query may have killed only its own session. Give up only if the server itself is
+            // gone.
             if error.status() == ExitStatus::Unavailable
                 && context
                     .store
@@ -198,7 +202,8 @@ async fn check(
 
 /// Checks an invariant, records the findings, and returns the unsettled violations.
 ///
-/// The inner error means that the query failed. The outer one means that the database is gone or cannot store findings.
+/// The inner error means that the query failed. The outer one means that the database is gone or
+/// cannot store findings.
 pub(in crate::commands) async fn violations(
     context: &mut Context<'_>,
     invariant: &Invariant,
@@ -224,7 +229,8 @@ impl CheckResult {
             .map_or(&[], |answer| &answer.violations)
     }
 
-    /// Records the findings. Returns false, after a warning, if this role may not write or the server is read-only.
+    /// Records the findings. Returns false, after a warning, if this role may not write or the
+    /// server is read-only.
     async fn record(&mut self, context: &mut Context<'_>) -> Result<bool> {
         if self.verdict == Verdict::NotApplicable {
             return Ok(true);
@@ -405,38 +411,81 @@ pub static KIND: Kind<CheckResult> = Kind {
     doc: "The result of checking one invariant",
     columns: &[
         Column::service().shows(|check| check.service.clone().into()),
-        Column::new("invariant", "invariant name").shows(|check| check.invariant.name.clone().into()),
+        Column::new("invariant", "invariant name")
+            .shows(|check| check.invariant.name.clone().into()),
         Column::new(
             "verdict",
-            "holds, violated, unknown (the query did not finish) or not-applicable (this schema lacks the feature being checked)",
-        ).shows(|check| check.verdict.name().into()),
-        Column::new("severity", "warning or critical").shows(|check| check.invariant.severity.name().into()),
-        Column::new("violations", "number of violations; null if unknown").right()
-            .shows(|check| check.violation_count()),
-        Column::new("opened", "number of new findings; null if nothing was recorded").right().spare()
-            .shows(|check| check.count_changes("opened")),
-        Column::new("reopened", "number of closed or resolved findings that recurred or changed").right().spare()
-            .shows(|check| check.count_changes("reopened")),
-        Column::new("closed", "number of findings that no longer occur").right().spare()
-            .shows(|check| check.count_changes("closed")),
-        Column::new("resolved", "number of violations resolved by an operator and unchanged since")
+            "holds, violated, unknown (the query did not finish) or not-applicable (this schema \
+             lacks the feature being checked)",
+        )
+        .shows(|check| check.verdict.name().into()),
+        Column::new("severity", "warning or critical")
+            .shows(|check| check.invariant.severity.name().into()),
+        Column::new("violations", "number of violations; null if unknown")
             .right()
-            .wide().shows(|check| check.count(|one| one.state == "resolved")),
-        Column::new("repair", "compensate, probe-and-complete or human").wide()
+            .shows(|check| check.violation_count()),
+        Column::new(
+            "opened",
+            "number of new findings; null if nothing was recorded",
+        )
+        .right()
+        .spare()
+        .shows(|check| check.count_changes("opened")),
+        Column::new(
+            "reopened",
+            "number of closed or resolved findings that recurred or changed",
+        )
+        .right()
+        .spare()
+        .shows(|check| check.count_changes("reopened")),
+        Column::new("closed", "number of findings that no longer occur")
+            .right()
+            .spare()
+            .shows(|check| check.count_changes("closed")),
+        Column::new(
+            "resolved",
+            "number of violations resolved by an operator and unchanged since",
+        )
+        .right()
+        .wide()
+        .shows(|check| check.count(|one| one.state == "resolved")),
+        Column::new("repair", "compensate, probe-and-complete or human")
+            .wide()
             .shows(|check| check.invariant.repair.name().into()),
-        Column::new("saga", "the related saga").wide()
+        Column::new("saga", "the related saga")
+            .wide()
             .shows(|check| check.invariant.saga.clone().into()),
-        Column::new("complete", "whether all violations were read; findings are only closed after a complete check").wide()
-            .shows(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
-        Column::new("elapsed", "query duration").wide().shows(|check| check.elapsed.into()),
-        Column::new("checked_at", "when it was checked, by the server's clock").wide()
+        Column::new(
+            "complete",
+            "whether all violations were read; findings are only closed after a complete check",
+        )
+        .wide()
+        .shows(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
+        Column::new("elapsed", "query duration")
+            .wide()
+            .shows(|check| check.elapsed.into()),
+        Column::new("checked_at", "when it was checked, by the server's clock")
+            .wide()
             .shows(|check| check.checked_at().into()),
-        Column::new("error", "why the check has no result").wide()
+        Column::new("error", "why the check has no result")
+            .wide()
             .shows(|check| check.error.as_ref().map(Error::with_causes).into()),
-        Column::new("keys", "keys of all violations").wide()
-            .shows(|check| Cell::List(check.violations().iter().map(|one| one.key.clone()).collect())),
-        Column::new("notes", "the first few violations with suggested fixes, or why the check has no result")
-            .shows(|check| check.notes().into()),
+        Column::new("keys", "keys of all violations")
+            .wide()
+            .shows(|check| {
+                Cell::List(
+                    check
+                        .violations()
+                        .iter()
+                        .map(|one| one.key.clone())
+                        .collect(),
+                )
+            }),
+        Column::new(
+            "notes",
+            "the first few violations with suggested fixes, or why the check has no result",
+        )
+        .shows(|check| check.notes().into()),
     ],
     id: "invariant",
     shape: Shape::Advice,
@@ -444,7 +493,10 @@ pub static KIND: Kind<CheckResult> = Kind {
         ("holds", "invariants that hold"),
         ("violated", "invariants that are violated"),
         ("unknown", "invariants that could not be checked"),
-        ("not_applicable", "invariants that do not apply to this schema"),
+        (
+            "not_applicable",
+            "invariants that do not apply to this schema",
+        ),
         ("open", "violations that have not been resolved"),
         ("recorded", "whether findings were recorded"),
     ],

@@ -74,31 +74,47 @@ pub static KIND: Kind<InvariantRow> = Kind {
     doc: "One invariant with the result of its last check",
     columns: &[
         Column::service().shows(|row| row.service.clone().into()),
-        Column::new("invariant", "the name of the invariant").whole()
+        Column::new("invariant", "the name of the invariant")
+            .whole()
             .shows(|row| row.invariant.name.clone().into()),
-        Column::new("origin", "configuration or built-in").spare().shows(|row| row.invariant.origin().into()),
-        Column::new("severity", "warning or critical").shows(|row| row.invariant.severity.name().into()),
-        Column::new("repair", "compensate, probe-and-complete or human").whole().spare_last()
+        Column::new("origin", "configuration or built-in")
+            .spare()
+            .shows(|row| row.invariant.origin().into()),
+        Column::new("severity", "warning or critical")
+            .shows(|row| row.invariant.severity.name().into()),
+        Column::new("repair", "compensate, probe-and-complete or human")
+            .whole()
+            .spare_last()
             .shows(|row| row.invariant.repair.name().into()),
-        Column::new("saga", "the related saga").spare_last()
+        Column::new("saga", "the related saga")
+            .spare_last()
             .shows(|row| row.invariant.saga.clone().into()),
         Column::new(
             "verdict",
-            "result of the last recorded check: holds, violated or unknown; otherwise never-checked, or not-applicable if this schema lacks the feature being checked",
-        ).shows(|row| row.verdict().into()),
-        Column::new("open", "number of open findings").right()
+            "result of the last recorded check: holds, violated or unknown; otherwise \
+             never-checked, or not-applicable if this schema lacks the feature being checked",
+        )
+        .shows(|row| row.verdict().into()),
+        Column::new("open", "number of open findings")
+            .right()
             .shows(|row| row.last.as_ref().map(|last| last.open).into()),
         Column::new("checked_at", "when it was last checked")
             .shows(|row| row.last.as_ref().map(|last| last.checked_at).into()),
-        Column::new("held_at", "when it last passed a check").wide()
+        Column::new("held_at", "when it last passed a check")
+            .wide()
             .shows(|row| row.last.as_ref().and_then(|last| last.held_at).into()),
-        Column::new("violations", "number of violations in the last check").wide().right()
+        Column::new("violations", "number of violations in the last check")
+            .wide()
+            .right()
             .shows(|row| row.last.as_ref().map(|last| last.violations).into()),
-        Column::new("error", "why the check had no result").wide()
+        Column::new("error", "why the check had no result")
+            .wide()
             .shows(|row| row.last.as_ref().and_then(|last| last.error.clone()).into()),
-        Column::new("timeout", "query timeout, if the invariant sets its own").wide()
+        Column::new("timeout", "query timeout, if the invariant sets its own")
+            .wide()
             .shows(|row| row.invariant.timeout.into()),
-        Column::new("rule", "description of the rule, or the configured query").wide()
+        Column::new("rule", "description of the rule, or the configured query")
+            .wide()
             .shows(|row| row.rule().into()),
     ],
     id: "invariant",

@@ -1,7 +1,8 @@
 //! `whizbang message show --fleet`: follows a message through all services by its correlation.
 //!
-//! The fleet is asked for the message, then for the ids that share its correlation, then for the rows of all these ids.
-//! The last round is separate because a receiver may have kept nothing but the id.
+//! The fleet is asked for the message, then for the ids that share its correlation, then for the
+//! rows of all these ids. The last round is separate because a receiver may have kept nothing but
+//! the id.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant as Clock};
@@ -40,7 +41,8 @@ const SEARCHES: [(Place, &str, Duration); 2] = [
     ),
 ];
 
-/// The time for a search with `--thorough`. In practice the `--timeout` of the database comes first.
+/// The time for a search with `--thorough`. In practice the `--timeout` of the database comes
+/// first.
 const THOROUGH: Duration = Duration::from_secs(86_400);
 
 /// The message that was asked for, as one service knows it.
@@ -71,8 +73,8 @@ impl Show {
             return unknown(fleet, id);
         };
         let message = start.message_id;
-        // Only one service knows a dead letter's id, but another may have kept the correlation. So ask again by the
-        // message id.
+        // Only one service knows a dead letter's id, but another may have kept the correlation. So
+        // ask again by the message id.
         let mut found: Vec<Correlation> = starts
             .iter()
             .filter_map(|start| start.correlation.clone())
@@ -90,7 +92,8 @@ impl Show {
         let correlation = Correlation::best(found);
         let around = starts.iter().filter_map(|start| start.around).min();
 
-        // Keep the id that was given too. It finds a projection's work row even if the event is missing.
+        // Keep the id that was given too. It finds a projection's work row even if the event is
+        // missing.
         let mut ids = BTreeSet::from([message, id]);
         let mut left_out = Vec::new();
         match (&correlation, around) {
@@ -207,7 +210,8 @@ fn first_millis(trace: &MessageTrace) -> Option<i64> {
         .map(|micros| micros / 1_000)
 }
 
-/// Searches for messages with the same correlation. Each result comes with the name of the place that was searched.
+/// Searches for messages with the same correlation. Each result comes with the name of the place
+/// that was searched.
 async fn search(
     context: &mut Context<'_>,
     correlation: &Correlation,
@@ -220,7 +224,8 @@ async fn search(
         } else {
             limit
         };
-        // The clock starts inside the first transaction, so that the time to connect does not count.
+        // The clock starts inside the first transaction, so that the time to connect does not
+        // count.
         let mut end: Option<Clock> = None;
         let searched = context
             .store

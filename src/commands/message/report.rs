@@ -1,4 +1,5 @@
-//! `whizbang message report`: everything a developer needs to know about a message, as text to paste into a ticket.
+//! `whizbang message report`: everything a developer needs to know about a message, as text to
+//! paste into a ticket.
 
 use std::fmt::Write;
 
@@ -25,7 +26,8 @@ use crate::view::{Cell, Format, markdown};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
-    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per line
+    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per
+    /// line
     #[command(flatten)]
     ids: IdArgs,
     #[command(flatten)]
@@ -99,7 +101,8 @@ impl Report {
     }
 }
 
-/// The full error of a message's newest dead letter, followed by the stack that the service stored separately.
+/// The full error of a message's newest dead letter, followed by the stack that the service stored
+/// separately.
 pub(super) async fn whole_error(
     tx: &mut ReadTx<'_>,
     newest: &Incarnation,

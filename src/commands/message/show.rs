@@ -28,7 +28,8 @@ const OF_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
-    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per line
+    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per
+    /// line
     #[command(flatten)]
     pub(super) ids: IdArgs,
     #[command(flatten)]
@@ -179,7 +180,8 @@ impl TracedMessage {
 
 /// Looks for a message in each service.
 ///
-/// The first list has the services that know the message, the second those where only our operations mention it.
+/// The first list has the services that know the message, the second those where only our
+/// operations mention it.
 pub(super) async fn find(
     context: &mut Context<'_>,
     id: Uuid,
@@ -222,7 +224,8 @@ pub(super) async fn find(
     let (mut found, mut attempts): (Vec<TracedMessage>, Vec<TracedMessage>) =
         found.into_iter().partition(|found| found.trace.found());
     attempts.retain(|found| !found.trace.operations.is_empty());
-    // A shared dead letter does not show that the message belongs to a service, so it is not repeated for each.
+    // A shared dead letter does not show that the message belongs to a service, so it is not
+    // repeated for each.
     let known = found.iter().any(|found| found.trace.beyond_dead_letters());
     let mut shared = known;
     found.retain_mut(|found| {
@@ -269,7 +272,8 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
     Ok(notes)
 }
 
-/// The messages behind an id that names one of our operations, or a deleted dead letter that is in the audit log.
+/// The messages behind an id that names one of our operations, or a deleted dead letter that is in
+/// the audit log.
 pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
     let found = context
         .store
@@ -284,7 +288,8 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
     if messages.len() > OF_OPERATION {
         messages.truncate(OF_OPERATION);
         context.console.warn(&format!(
-            "showing only {OF_OPERATION} of the operation's messages; to report on every message it changed, run {} | {}",
+            "showing only {OF_OPERATION} of the operation's messages; to report on every message \
+             it changed, run {} | {}",
             command!("audit show {id} --message-ids").line(),
             command!("message report -").line()
         ));

@@ -21,7 +21,8 @@ pub struct Grants {
     /// Grant read privileges only
     #[arg(long, group = "kind")]
     read_only: bool,
-    /// Grant read and approval privileges; approvers who also make changes need the default grants too
+    /// Grant read and approval privileges; approvers who also make changes need the default grants
+    /// too
     #[arg(long, group = "kind")]
     approver: bool,
     /// Grant read privileges, and let the role ask a runner to make changes
@@ -54,7 +55,8 @@ impl Grants {
         let needed: Vec<_> = services.into_iter().flatten().collect();
         if !privileges::cover_our_schema(&needed) {
             context.console.warn(&format!(
-                "the whizbang_operator schema does not exist yet; run {}, then print the grants again",
+                "the whizbang_operator schema does not exist yet; run {}, then print the grants \
+                 again",
                 command!("migrate run")
             ));
         }
@@ -80,7 +82,8 @@ impl Grants {
         ));
         script.push_str(&privileges::grants(&needed, &self.role, purpose));
         script.push_str(
-            "-- Recommended: GRANT pg_read_all_stats, so that live instances can be detected by their sessions.\n",
+            "-- Recommended: GRANT pg_read_all_stats, so that live instances can be detected by \
+             their sessions.\n",
         );
         context.console.print(&script)?;
         Ok(ExitStatus::Ok)

@@ -8,7 +8,8 @@ use crate::store::record::migrate;
 
 #[derive(Args, Clone, Debug)]
 pub struct Plan {
-    /// Include a Whizbang schema for a database without a service. Upgrading an older schema keeps its data
+    /// Include a Whizbang schema for a database without a service. Upgrading an older schema keeps
+    /// its data
     #[arg(long)]
     stand_alone: bool,
 }

@@ -15,8 +15,8 @@ use crate::store::record::migrate::{self, StandAlone, Status};
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
 pub struct Run {
-    /// Also create a Whizbang schema (--schema, default public) in a database without a service. A schema from an
-    /// earlier version is upgraded without data loss
+    /// Also create a Whizbang schema (--schema, default public) in a database without a service. A
+    /// schema from an earlier version is upgraded without data loss
     #[arg(long)]
     stand_alone: bool,
     #[command(flatten)]

@@ -43,20 +43,27 @@ pub static KIND: Kind<Migration> = Kind {
     version: 1,
     doc: "One migration of the whizbang_operator schema",
     columns: &[
-        Column::new("version", "its number").right().shows(|migration| migration.version.into()),
+        Column::new("version", "its number")
+            .right()
+            .shows(|migration| migration.version.into()),
         Column::new("description", "what it does")
             .shows(|migration| migration.description.clone().into()),
         Column::new(
             "state",
-            "applied, pending, changed (applied with different SQL) or unknown (from a newer version of whizbang)",
+            "applied, pending, changed (applied with different SQL) or unknown (from a newer \
+             version of whizbang)",
         )
         .shows(|migration| migration.state.name().into()),
-        Column::new("applied_at", "when it was applied").shows(|migration| migration.applied_at.into()),
+        Column::new("applied_at", "when it was applied")
+            .shows(|migration| migration.applied_at.into()),
     ],
     id: "version",
     shape: Shape::List,
     summary: &[
         ("pending", "migrations not yet applied"),
-        ("up_to_date", "whether all migrations are applied and unchanged"),
+        (
+            "up_to_date",
+            "whether all migrations are applied and unchanged",
+        ),
     ],
 };

@@ -27,7 +27,8 @@ pub struct Cancel {
 }
 
 impl Cancel {
-    /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
+    /// Cancels the operation once any running chunk has committed. There is no prompt, because this
+    /// only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.console.layout().shown(&report::RESULTS)?;
         let withdraws = context.is_requester() && !self.change.dry_run;

@@ -29,7 +29,8 @@ pub struct Decide {
 }
 
 impl Decide {
-    /// Shows the plan, and records a decision on exactly that plan. The database role that planned it is refused (9).
+    /// Shows the plan, and records a decision on exactly that plan. The database role that planned
+    /// it is refused (9).
     pub async fn run(self, context: &mut Context<'_>, decision: Decision) -> Result<Conclusion> {
         changes::reason(context, &self.change)?;
         context.console.layout().shown(&report::RESULTS)?;

@@ -1,5 +1,5 @@
-//! `whizbang operation list`: operations that wait for an approval, are planned or are running. `--ended` adds the
-//! rest.
+//! `whizbang operation list`: operations that wait for an approval, are planned or are running.
+//! `--ended` adds the rest.
 
 use clap::Args;
 

@@ -153,7 +153,8 @@ pub async fn report(
     }
     if fates.contains_key(&Fate::MaybeDeleted) {
         context.console.note(
-            "some messages may have been deleted without being handled; the service deletes inbox rows that have no handler or aren't leased within its retention period",
+            "some messages may have been deleted without being handled; the service deletes inbox \
+             rows that have no handler or aren't leased within its retention period",
         );
     }
     Ok(())
@@ -165,42 +166,89 @@ pub static KIND: Kind<Group> = Kind {
     version: 1,
     doc: "A group of an operation's messages with the same outcome, or a single message",
     columns: &[
-        Column::new("operation_id", "the operation").wide()
+        Column::new("operation_id", "the operation")
+            .wide()
             .shows(|group| group.operation.into()),
         Column::new(
             "outcome",
-            "dead-again, refused (the service did not requeue it), failing (still queued and has failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, settled (gone, with no new dead letter), or processed",
+            "dead-again, refused (the service did not requeue it), failing (still queued and has \
+             failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, \
+             settled (gone, with no new dead letter), or processed",
         )
-        .shows(|group| WordAt { word: group.first.fate.name(), shown: group.first.fate.label(), at: None }.into()),
+        .shows(|group| {
+            WordAt {
+                word: group.first.fate.name(),
+                shown: group.first.fate.label(),
+                at: None,
+            }
+            .into()
+        }),
         Column::new(
             "evidence",
-            "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the message is simply gone",
+            "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the \
+             message is simply gone",
         )
         .wide()
         .shows(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
-        Column::new("count", "number of messages").right()
+        Column::new("count", "number of messages")
+            .right()
             .shows(|group| group.count.into()),
-        Column::new("signature", "signature of the new error")
-            .shows(|group| group.signature.map(|signature| signature.to_string()).into()),
-        Column::new("error", "the first message's new error, truncated to 4,000 characters")
-            .shows(|group| group.first.error.as_deref().filter(|_| group.first.fate.refailed()).into()),
+        Column::new("signature", "signature of the new error").shows(|group| {
+            group
+                .signature
+                .map(|signature| signature.to_string())
+                .into()
+        }),
+        Column::new(
+            "error",
+            "the first message's new error, truncated to 4,000 characters",
+        )
+        .shows(|group| {
+            group
+                .first
+                .error
+                .as_deref()
+                .filter(|_| group.first.fate.refailed())
+                .into()
+        }),
         Column::new("message_id", "the first message in the group")
             .shows(|group| group.first.message_id.into()),
-        Column::new("dead_letter_id", "its newest dead letter since the operation").spare()
-            .shows(|group| group.first.dead_letter_id.into()),
-        Column::new("incarnations", "highest number of dead letters for any one message since the operation").wide().right()
-            .shows(|group| group.incarnations.into()),
+        Column::new(
+            "dead_letter_id",
+            "its newest dead letter since the operation",
+        )
+        .spare()
+        .shows(|group| group.first.dead_letter_id.into()),
+        Column::new(
+            "incarnations",
+            "highest number of dead letters for any one message since the operation",
+        )
+        .wide()
+        .right()
+        .shows(|group| group.incarnations.into()),
     ],
     id: "message_id",
     shape: Shape::List,
     summary: &[
         ("operation_id", "the operation"),
         ("dead_again", "messages that were dead-lettered again"),
-        ("refused", "messages that the service was asked to requeue but did not"),
-        ("failing", "messages that are still queued and have failed again"),
-        ("maybe_deleted", "messages that are gone and may have been deleted without being handled"),
+        (
+            "refused",
+            "messages that the service was asked to requeue but did not",
+        ),
+        (
+            "failing",
+            "messages that are still queued and have failed again",
+        ),
+        (
+            "maybe_deleted",
+            "messages that are gone and may have been deleted without being handled",
+        ),
         ("waiting", "messages waiting in their work table"),
-        ("settled", "messages that are gone without a new dead letter"),
+        (
+            "settled",
+            "messages that are gone without a new dead letter",
+        ),
         ("processed", "messages confirmed to have run"),
     ],
 };

@@ -91,7 +91,8 @@ impl Show {
 /// For more messages than this, looking up the outcomes takes too long to do by default.
 const MAX_OUTCOMES: u64 = 2_000;
 
-/// Summarizes the outcomes of the messages that the operation let run, and lists those that failed again.
+/// Summarizes the outcomes of the messages that the operation let run, and lists those that failed
+/// again.
 async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operation) {
     let done = operation.tally().done;
     if done == 0 || !operation.action().is_some_and(lets_run) {
@@ -137,19 +138,22 @@ pub(in crate::commands) async fn find_open(
     }
     if found.action() == Some(Action::Runbook) && found.state == "running" {
         return Err(Error::conflict(
-            "this runbook is still running or was stopped; the only way to resume it is to rerun it",
+            "this runbook is still running or was stopped; the only way to resume it is to rerun \
+             it",
         )
         .hint(format!(
             "run {} again; it won't start while another run is in progress",
             command!("runbook FILE")
         ))
-        .hint(format!("view its step results with {}", command!("operation show {id}"))));
+        .hint(format!(
+            "view its step results with {}",
+            command!("operation show {id}")
+        )));
     }
     let why = match found.state.as_str() {
-        "running" => {
-            "the operation is still running or was interrupted, and can't be resumed or cancelled"
-                .to_owned()
-        }
+        "running" => "the operation is still running or was interrupted, and can't be resumed or \
+                      cancelled"
+            .to_owned(),
         state => format!("the operation has already ended ({state})"),
     };
     Err(Error::conflict(why).hint(format!(
@@ -158,7 +162,8 @@ pub(in crate::commands) async fn find_open(
     )))
 }
 
-/// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass` needs a new reason.
+/// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass`
+/// needs a new reason.
 pub(super) fn inherit_reason(
     context: &Context<'_>,
     flags: &mut ChangeFlags,
@@ -183,7 +188,8 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
         .read_bare(async |tx| operation(tx, id).await)
         .await?;
     context.adopt_server_clock();
-    // Services in one database share the audit log. In a fleet, each answers only for its own operations.
+    // Services in one database share the audit log. In a fleet, each answers only for its own
+    // operations.
     let found = found.filter(|found| match context.store.scope() {
         Scope::Named(own) if context.fleet_member().is_some() => {
             found.service.is_empty() || own.contains(&found.service)

@@ -1,4 +1,5 @@
-//! `whizbang operation watch`: polls until an operation has ended and none of its messages waits any more.
+//! `whizbang operation watch`: polls until an operation has ended and none of its messages waits
+//! any more.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -26,7 +27,8 @@ pub struct Watch {
     /// Polling interval
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_duration)]
     every: Duration,
-    /// Stop once each message has run or failed again, because the service may keep retrying for a long time.
+    /// Stop once each message has run or failed again, because the service may keep retrying for a
+    /// long time.
     #[arg(skip)]
     first_try: bool,
 }
@@ -85,7 +87,8 @@ impl Watch {
                 context.console.note(&seen);
                 last_printed = seen;
             }
-            // The first failures are an early warning. The report at the end has them all, grouped by error.
+            // The first failures are an early warning. The report at the end has them all, grouped
+            // by error.
             if known.len() < outcomes::FEW {
                 let again = |one: &&ItemFate| {
                     one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id))

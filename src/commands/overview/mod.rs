@@ -1,4 +1,5 @@
-//! `whizbang overview`, the default command: what needs attention, what resolves by itself, and where the messages are.
+//! `whizbang overview`, the default command: what needs attention, what resolves by itself, and
+//! where the messages are.
 
 mod screen;
 
@@ -41,7 +42,8 @@ impl Default for Overview {
 }
 
 impl Overview {
-    /// Shows a screen for each service in scope, or a report for machine formats, `--wide` and `--columns`.
+    /// Shows a screen for each service in scope, or a report for machine formats, `--wide` and
+    /// `--columns`.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
         let options = CheckOptions {
@@ -165,33 +167,70 @@ impl TableRow {
 
 // Only the outbox groups messages. A column is null where it does not apply.
 const TABLES: &[Field<TableRow>] = &[
-    Column::new("table", "outbox, inbox or perspective")
-        .shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows that are claimable, based on row state alone").right()
-        .shows(|row| row.count(WorkState::Waiting).into()),
-    Column::new("leased", "rows leased by an instance").right()
-        .shows(|row| row.count(WorkState::Leased).into()),
-    Column::new("retrying", "failed rows waiting for a retry").right()
-        .shows(|row| row.count(WorkState::Retrying).into()),
-    Column::new("scheduled", "rows scheduled for later that have never failed").right().spare()
-        .shows(|row| row.count(WorkState::Scheduled).into()),
-    Column::new("parked", "rows parked indefinitely").right()
-        .shows(|row| row.count(WorkState::Parked).into()),
-    Column::new("coalescing", "outbox rows waiting for the coalesce worker; these are not stuck").right().spare()
-        .shows(|row| row.count(WorkState::Coalescing).filter(|_| row.table == WorkTable::Outbox).into()),
-    Column::new("failed", "rows in any state with the Failed bit set").right()
-        .shows(|row| row.counts.unwrap_or_default().failed.into()),
-    Column::new("poison", "rows in any state that have reached --min-attempts").right()
-        .shows(|row| row.counts.map(|counts| counts.poison).into()),
+    Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
     Column::new(
-        "blocked",
-        "stream heads that block later rows, counted per table and perspective; null for the inbox unless an event blocks there",
+        "waiting",
+        "unprocessed rows that are claimable, based on row state alone",
     )
     .right()
-    .shows(|row| row.survey.filter(|survey| row.table != WorkTable::Inbox || survey.blocked > 0).map(|survey| survey.blocked).into()),
-    Column::new("stalled", "stream heads that are stuck until someone intervenes, whether or not they block other rows").right()
-        .shows(|row| row.survey.map(|survey| survey.stalled).into()),
-    Column::new("oldest", "when the oldest unprocessed row was stored").spare()
+    .shows(|row| row.count(WorkState::Waiting).into()),
+    Column::new("leased", "rows leased by an instance")
+        .right()
+        .shows(|row| row.count(WorkState::Leased).into()),
+    Column::new("retrying", "failed rows waiting for a retry")
+        .right()
+        .shows(|row| row.count(WorkState::Retrying).into()),
+    Column::new(
+        "scheduled",
+        "rows scheduled for later that have never failed",
+    )
+    .right()
+    .spare()
+    .shows(|row| row.count(WorkState::Scheduled).into()),
+    Column::new("parked", "rows parked indefinitely")
+        .right()
+        .shows(|row| row.count(WorkState::Parked).into()),
+    Column::new(
+        "coalescing",
+        "outbox rows waiting for the coalesce worker; these are not stuck",
+    )
+    .right()
+    .spare()
+    .shows(|row| {
+        row.count(WorkState::Coalescing)
+            .filter(|_| row.table == WorkTable::Outbox)
+            .into()
+    }),
+    Column::new("failed", "rows in any state with the Failed bit set")
+        .right()
+        .shows(|row| row.counts.unwrap_or_default().failed.into()),
+    Column::new(
+        "poison",
+        "rows in any state that have reached --min-attempts",
+    )
+    .right()
+    .shows(|row| row.counts.map(|counts| counts.poison).into()),
+    Column::new(
+        "blocked",
+        "stream heads that block later rows, counted per table and perspective; null for the inbox \
+         unless an event blocks there",
+    )
+    .right()
+    .shows(|row| {
+        row.survey
+            .filter(|survey| row.table != WorkTable::Inbox || survey.blocked > 0)
+            .map(|survey| survey.blocked)
+            .into()
+    }),
+    Column::new(
+        "stalled",
+        "stream heads that are stuck until someone intervenes, whether or not they block other \
+         rows",
+    )
+    .right()
+    .shows(|row| row.survey.map(|survey| survey.stalled).into()),
+    Column::new("oldest", "when the oldest unprocessed row was stored")
+        .spare()
         .shows(|row| row.counts.and_then(|counts| counts.oldest).into()),
     Column::new("oldest_waiting", "when the oldest waiting row was stored")
         .shows(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
@@ -265,27 +304,34 @@ pub static KIND: Kind<Vitals> = Kind {
     version: 1,
     doc: "The status of one service",
     columns: &[
-        Column::service()
-            .shows(|vitals| vitals.service.clone().into()),
+        Column::service().shows(|vitals| vitals.service.clone().into()),
         Column::new(
             "verdict",
             "one sentence saying how many stream heads need attention and how many need no action",
         )
         .shows(|vitals| verdict(vitals).into()),
-        Column::new("instances_live", "instances that the service considers live")
-            .shows(|vitals| vitals.instances().map(|(live, _)| live).into()),
-        Column::new("instances_gone", "registered instances that are no longer live")
-            .shows(|vitals| vitals.instances().map(|(_, gone)| gone).into()),
+        Column::new(
+            "instances_live",
+            "instances that the service considers live",
+        )
+        .shows(|vitals| vitals.instances().map(|(live, _)| live).into()),
+        Column::new(
+            "instances_gone",
+            "registered instances that are no longer live",
+        )
+        .shows(|vitals| vitals.instances().map(|(_, gone)| gone).into()),
         Column::new("last_heartbeat_at", "time of the latest instance heartbeat")
             .shows(|vitals| vitals.last_heartbeat().into()),
         Column::new(
             "blocked_streams",
-            "stream heads that block later rows, counted per table and perspective; excludes rows leased by live instances",
+            "stream heads that block later rows, counted per table and perspective; excludes rows \
+             leased by live instances",
         )
         .shows(|vitals| vitals.survey().map(|survey| survey.blocked).into()),
         Column::new(
             "stalled_streams",
-            "stream heads that are stuck until someone intervenes, whether or not they block other rows",
+            "stream heads that are stuck until someone intervenes, whether or not they block other \
+             rows",
         )
         .shows(|vitals| vitals.survey().map(|survey| survey.stalled).into()),
         Column::nested(
@@ -295,8 +341,12 @@ pub static KIND: Kind<Vitals> = Kind {
         )
         .labelled("Needs attention")
         .shows(|vitals| needs::rows(&vitals.findings).into()),
-        Column::nested("tables", "the work tables; null if they could not be read", &TABLES)
-            .shows(|vitals| tables(vitals).into()),
+        Column::nested(
+            "tables",
+            "the work tables; null if they could not be read",
+            &TABLES,
+        )
+        .shows(|vitals| tables(vitals).into()),
         Column::nested(
             "dead_letters",
             "dead letters by status; null if the service doesn't keep dead letters",
@@ -309,8 +359,12 @@ pub static KIND: Kind<Vitals> = Kind {
             &STREAMS,
         )
         .shows(|vitals| worst_streams(vitals).into()),
-        Column::nested("on_hold", "dead letters held by operators, and acknowledged checks", &needs::POSTPONED)
-            .shows(|vitals| Rows::of(needs::POSTPONED, needs::postponed(vitals)).into()),
+        Column::nested(
+            "on_hold",
+            "dead letters held by operators, and acknowledged checks",
+            &needs::POSTPONED,
+        )
+        .shows(|vitals| Rows::of(needs::POSTPONED, needs::postponed(vitals)).into()),
     ],
     id: "service",
     shape: Shape::Record,

@@ -1,4 +1,5 @@
-//! The overview screen. It fits 80 columns and starts with what to do now, each line with its command.
+//! The overview screen. It fits 80 columns and starts with what to do now, each line with its
+//! command.
 
 use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
@@ -115,7 +116,8 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
             .iter()
             .for_each(|line| screen.line(CALM, line));
     }
-    // The problems must not scroll away, so leave out the figures if the prompt would not fit below them.
+    // The problems must not scroll away, so leave out the figures if the prompt would not fit below
+    // them.
     let room = layout
         .height
         .unwrap_or(usize::MAX)
@@ -148,9 +150,9 @@ pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
 
 fn starved(service: &Vitals) -> Option<Line> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
-    let text =
-        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox"
-            .to_owned();
+    let text = "the inbox is stuck behind a message with no stream; dead-letter it to unblock the \
+                inbox"
+        .to_owned();
     Some(Line {
         style: URGENT,
         text,
@@ -243,7 +245,8 @@ impl Screen {
         }
     }
 
-    /// Writes a section. Commands go in a column beside their texts, or below them if there is no room.
+    /// Writes a section. Commands go in a column beside their texts, or below them if there is no
+    /// room.
     fn section(&mut self, style: Style, title: &str, lines: Vec<Line>) {
         if lines.is_empty() {
             return;

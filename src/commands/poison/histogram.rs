@@ -1,4 +1,5 @@
-//! `whizbang poison histogram`: failed rows of the work tables, counted by what they have in common.
+//! `whizbang poison histogram`: failed rows of the work tables, counted by what they have in
+//! common.
 
 use clap::{Args, ValueEnum};
 

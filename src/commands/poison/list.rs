@@ -1,4 +1,5 @@
-//! `whizbang poison list`: unprocessed rows with many attempts, whether or not a failure was ever reported.
+//! `whizbang poison list`: unprocessed rows with many attempts, whether or not a failure was ever
+//! reported.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -34,12 +35,15 @@ use crate::store::{Decoded, ReadTx};
 use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("min_attempts", |arg| arg.help("Minimum number of attempts, or of failures for projections [default: 10, unless --attempts is set]")))]
+#[command(mut_arg("min_attempts", |arg| arg.help("Minimum number of attempts, or of failures for \
+                                                  projections [default: 10, unless --attempts is \
+                                                  set]")))]
 pub struct List {
     /// Number of attempts after which the service dead-letters a row; used to calculate `dies_in`
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
-    /// List rows that repeatedly failed with the same error, instead of rows with 10 or more attempts
+    /// List rows that repeatedly failed with the same error, instead of rows with 10 or more
+    /// attempts
     #[arg(long, conflicts_with_all = ["min_attempts", "attempts", "never_attempted"])]
     by_signature: bool,
     #[command(flatten)]
@@ -63,9 +67,11 @@ impl List {
 
         let mut selection = self.filter.typed(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
-        // Earlier failures of the same message count too, so `--by-signature` sets no minimum of attempts.
+        // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
+        // attempts.
         if self.by_signature {
-            // A row without an error has no signature. Matching the empty string lets the database skip those rows.
+            // A row without an error has no signature. Matching the empty string lets the database
+            // skip those rows.
             filter
                 .messages
                 .error_contains
@@ -105,7 +111,8 @@ pub struct Candidate {
     judged: Judged,
 }
 
-/// A position in one of the sort orders. It includes the table because the same id may be in two tables.
+/// A position in one of the sort orders. It includes the table because the same id may be in two
+/// tables.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     /// Most tries first, then oldest.
@@ -220,8 +227,8 @@ impl listing::List for PoisonCandidates {
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        // Without a minimum of attempts every waiting row is a candidate, and most never failed. It is then faster to
-        // filter by signature and verdict before paging.
+        // Without a minimum of attempts every waiting row is a candidate, and most never failed. It
+        // is then faster to filter by signature and verdict before paging.
         let messages = &self.filter.messages;
         let judged = messages.is_judged() && messages.attempts.least.is_none_or(|least| least == 0);
         let candidates = Candidates {
@@ -346,8 +353,8 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
         .collect())
 }
 
-/// Works out the earliest dead-letter time. `stalls` means that there is none: no claim takes or finishes it, or
-/// the service keeps no dead letters and retries forever.
+/// Works out the earliest dead-letter time. `stalls` means that there is none: no claim takes or
+/// finishes it, or the service keeps no dead letters and retries forever.
 fn candidate(
     row: WorkRow,
     max_attempts: i32,
@@ -384,50 +391,119 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
     doc: "One unprocessed work row with many attempts",
     columns: &[
         InService::SERVICE,
-        Column::new("message_id", "the message (event_work_id of a perspective event)")
-            .shows(|row| row.work.message_id.into()),
-        Column::new("table", "outbox, inbox or perspective").spare()
+        Column::new(
+            "message_id",
+            "the message (event_work_id of a perspective event)",
+        )
+        .shows(|row| row.work.message_id.into()),
+        Column::new("table", "outbox, inbox or perspective")
+            .spare()
             .shows(|row| row.work.table.name().into()),
-        Column::new("message_type", "message type, or the perspective name for a perspective event").type_name()
-            .shows(|row| row.work.message_type.as_deref().or(row.work.perspective_name.as_deref()).into()),
-        Column::new("tries", "the count used for sorting and dead-lettering: attempts, or failures for a projection")
-            .right()
-            .drawn()
-            .shows(|row| row.work.tries().into()),
-        Column::new("attempts", "number of times it has been claimed").wide().right().shows(|row| row.work.attempts.into()),
-        Column::new("failures", "failures of a perspective event; null if the service doesn't count them")
+        Column::new(
+            "message_type",
+            "message type, or the perspective name for a perspective event",
+        )
+        .type_name()
+        .shows(|row| {
+            row.work
+                .message_type
+                .as_deref()
+                .or(row.work.perspective_name.as_deref())
+                .into()
+        }),
+        Column::new(
+            "tries",
+            "the count used for sorting and dead-lettering: attempts, or failures for a projection",
+        )
+        .right()
+        .drawn()
+        .shows(|row| row.work.tries().into()),
+        Column::new("attempts", "number of times it has been claimed")
             .wide()
             .right()
-            .shows(|row| row.work.failures.into()),
-        Column::new("failed", "whether a failure was ever reported (Failed bit)").spare()
+            .shows(|row| row.work.attempts.into()),
+        Column::new(
+            "failures",
+            "failures of a perspective event; null if the service doesn't count them",
+        )
+        .wide()
+        .right()
+        .shows(|row| row.work.failures.into()),
+        Column::new("failed", "whether a failure was ever reported (Failed bit)")
+            .spare()
             .shows(|row| row.work.status.is_failed().into()),
-        Column::new("failure_reason", "the latest failure reason; new rows also start as unknown").spare()
-            .shows(|row| row.work.failure_reason.map(|reason| reason.to_string()).into()),
-        Column::new("state", "waiting, leased, retrying, scheduled, parked or coalescing").spare()
-            .shows(|row| row.state.name().into()),
-        Column::new("scheduled_for", "earliest time it can be claimed; infinity if parked").ahead().spare()
-            .shows(|row| row.work.scheduled_for.into()),
+        Column::new(
+            "failure_reason",
+            "the latest failure reason; new rows also start as unknown",
+        )
+        .spare()
+        .shows(|row| {
+            row.work
+                .failure_reason
+                .map(|reason| reason.to_string())
+                .into()
+        }),
+        Column::new(
+            "state",
+            "waiting, leased, retrying, scheduled, parked or coalescing",
+        )
+        .spare()
+        .shows(|row| row.state.name().into()),
+        Column::new(
+            "scheduled_for",
+            "earliest time it can be claimed; infinity if parked",
+        )
+        .ahead()
+        .spare()
+        .shows(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
-            "minimum time until the service dead-letters it and later messages run without it; null if it is parked, leased or coalescing, was never attempted, or will never be claimed",
+            "minimum time until the service dead-letters it and later messages run without it; \
+             null if it is parked, leased or coalescing, was never attempted, or will never be \
+             claimed",
         )
         .spare_last()
         .shows(|row| row.dies_in.into()),
-        Column::new("signature", "the error signature").wide()
-            .shows(|row| row.work.error.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("error", "the latest error, truncated to 4,000 characters").below()
+        Column::new("signature", "the error signature")
+            .wide()
+            .shows(|row| {
+                row.work
+                    .error
+                    .as_deref()
+                    .and_then(signature)
+                    .map(|signature| signature.to_string())
+                    .into()
+            }),
+        Column::new("error", "the latest error, truncated to 4,000 characters")
+            .below()
             .shows(|row| row.work.error.clone().into()),
-        Column::new("created_at", "when it was stored").spare().shows(|row| row.work.created_at.into()),
-        Column::new("stream_id", "the stream").wide().shows(|row| row.work.stream_id.into()),
-        Column::new("destination", "the destination of an outbox row").wide()
+        Column::new("created_at", "when it was stored")
+            .spare()
+            .shows(|row| row.work.created_at.into()),
+        Column::new("stream_id", "the stream")
+            .wide()
+            .shows(|row| row.work.stream_id.into()),
+        Column::new("destination", "the destination of an outbox row")
+            .wide()
             .shows(|row| row.work.destination.clone().into()),
-        Column::new("handler_name", "the handler of an inbox row").wide()
+        Column::new("handler_name", "the handler of an inbox row")
+            .wide()
             .shows(|row| row.work.handler_name.clone().into()),
-        Column::new("perspective_name", "perspective name, for perspective events").wide()
-            .shows(|row| row.work.perspective_name.clone().into()),
-        Column::new("instance_id", "the instance that holds or last held the lease").wide()
-            .shows(|row| row.work.instance_id.into()),
-        Column::new("lease_expiry", "when the lease expires").ahead().wide()
+        Column::new(
+            "perspective_name",
+            "perspective name, for perspective events",
+        )
+        .wide()
+        .shows(|row| row.work.perspective_name.clone().into()),
+        Column::new(
+            "instance_id",
+            "the instance that holds or last held the lease",
+        )
+        .wide()
+        .shows(|row| row.work.instance_id.into()),
+        Column::new("lease_expiry", "when the lease expires")
+            .ahead()
+            .wide()
             .shows(|row| row.work.lease_expiry.into()),
         Column::new("at_most_once", "the at-most-once schedule it belongs to")
             .shows(|row| row.work.at_most_once.clone().into()),

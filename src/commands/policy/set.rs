@@ -21,15 +21,18 @@ const ANY: &str = "any";
 #[derive(Args, Clone, Debug)]
 #[command(
     mut_arg("break_glass", |arg| arg.hide(true)),
-    after_long_help = "All matching rules apply, and the strictest wins. The environment comes from the profile of the person making \
-        the change. A rule for any environment applies regardless of profile. A rule for `look` doesn't require approval. \
-        Instead, it records in the audit log who viewed message payloads."
+    after_long_help = "All matching rules apply, and the strictest wins. The environment comes \
+                       from the profile of the person making the change. A rule for any \
+                       environment applies regardless of profile. A rule for `look` doesn't \
+                       require approval. Instead, it records in the audit log who viewed message \
+                       payloads."
 )]
 pub struct Set {
     /// Action, such as `replay`; use `any` for all message changes, or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
-    /// Require approval for changes to more than N items, or log views of more than N messages; 0 means always
+    /// Require approval for changes to more than N items, or log views of more than N messages; 0
+    /// means always
     #[arg(long, value_name = "N", required_unless_present = "never", value_parser = clap::value_parser!(i64).range(0..))]
     over: Option<i64>,
     /// Delete the rule

@@ -19,10 +19,12 @@ impl Show {
             .await?;
         let status = context.emit(&KIND, &rules, &Summary::new())?;
         context.console.note(
-            "All matching rules apply. Completing a saga or resolving a finding with money at risk always needs approval.",
+            "All matching rules apply. Completing a saga or resolving a finding with money at risk \
+             always needs approval.",
         );
         context.console.note(
-            "A rule for `look` doesn't require approval. It records payload views over the limit in the audit log.",
+            "A rule for `look` doesn't require approval. It records payload views over the limit \
+             in the audit log.",
         );
         context.next_step("list pending approvals", &command!("operation list"));
         context.next_step("change a rule", &command!("policy set replay --over 1000"));
@@ -37,11 +39,15 @@ pub static KIND: Kind<Rule> = Kind {
     columns: &[
         Column::new("action", "the action; any means all message changes")
             .shows(|rule| rule.action.as_str().into()),
-        Column::new("environment", "the profile's environment; any means all environments")
-            .shows(|rule| rule.environment.as_str().into()),
+        Column::new(
+            "environment",
+            "the profile's environment; any means all environments",
+        )
+        .shows(|rule| rule.environment.as_str().into()),
         Column::new(
             "over_items",
-            "changes to more items than this need approval; views of more messages than this are logged",
+            "changes to more items than this need approval; views of more messages than this are \
+             logged",
         )
         .right()
         .shows(|rule| rule.over_items.into()),

@@ -1,4 +1,5 @@
-//! Finds what needs reconciling: overdue sagas, violated invariants, differences from a ledger, and unfinished repairs.
+//! Finds what needs reconciling: overdue sagas, violated invariants, differences from a ledger, and
+//! unfinished repairs.
 //!
 //! Each saga is one case, however many problems it has.
 
@@ -90,8 +91,8 @@ impl Case {
 
     /// An open repair that a job can resume.
     ///
-    /// Either the participants can tell how it ended, or it was interrupted before its effect and can be made or
-    /// abandoned.
+    /// Either the participants can tell how it ended, or it was interrupted before its effect and
+    /// can be made or abandoned.
     pub fn resumable(&self) -> Option<&RecordedRepair> {
         self.begun
             .as_ref()
@@ -147,7 +148,8 @@ impl Case {
 
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// By urgency. Within one urgency, those that are not overdue come first, then the longest overdue.
+    /// By urgency. Within one urgency, those that are not overdue come first, then the longest
+    /// overdue.
     pub cases: Vec<Case>,
     /// Cases beyond the limit.
     pub left_out: u64,
@@ -240,7 +242,8 @@ fn about(saga_id: &str, details: Value) -> Violation {
     }
 }
 
-/// Finds all problems and records them as findings. Those that a person has settled do not become cases.
+/// Finds all problems and records them as findings. Those that a person has settled do not become
+/// cases.
 pub(super) async fn find(
     context: &mut Context<'_>,
     definition: &Definition,

@@ -37,7 +37,8 @@ pub(super) struct LedgerFlags {
         requires = "ledger"
     )]
     amount: String,
-    /// Report column that contains the currency [default: currency, or the saga's currency if there is no such column]
+    /// Report column that contains the currency [default: currency, or the saga's currency if there
+    /// is no such column]
     #[arg(long, value_name = "COLUMN", requires = "ledger")]
     currency: Option<String>,
     /// Decimal separator, for reports with ambiguous amounts such as `1.228`
@@ -59,7 +60,8 @@ struct Entry {
 impl LedgerFlags {
     /// Reads the report, if one was given.
     ///
-    /// Any unreadable or ambiguous line is a usage error, because a skipped payment would be reported as missing.
+    /// Any unreadable or ambiguous line is a usage error, because a skipped payment would be
+    /// reported as missing.
     pub(super) fn read(&self, context: &mut Context<'_>) -> Result<Option<Ledger>> {
         let (Some(path), Some(as_of)) = (&self.ledger, &self.as_of) else {
             return Ok(None);

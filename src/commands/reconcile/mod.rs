@@ -1,5 +1,5 @@
-//! `whizbang reconcile`: finds what sagas of one kind left undone, asks the participants, and proposes or makes the
-//! repairs.
+//! `whizbang reconcile`: finds what sagas of one kind left undone, asks the participants, and
+//! proposes or makes the repairs.
 
 mod cases;
 mod ledger;
@@ -42,7 +42,8 @@ pub struct Reconcile {
     /// Maximum number of repairs
     #[arg(long, value_name = "N", default_value_t = 10)]
     max_repairs: u64,
-    /// Repair nothing if more than this percentage of probes get no answer, which suggests a participant is down
+    /// Repair nothing if more than this percentage of probes get no answer, which suggests a
+    /// participant is down
     #[arg(long, value_name = "P%", value_parser = parse_percent, default_value = MAX_UNKNOWN)]
     max_unknown: u32,
     /// Run at most N probes per second
@@ -67,7 +68,8 @@ struct Limits {
 }
 
 impl Limits {
-    /// Whether too many questions are unanswered to repair anything, even if the remaining `left` all get answers.
+    /// Whether too many questions are unanswered to repair anything, even if the remaining `left`
+    /// all get answers.
     fn too_many_unanswered(self, questions: Questions, left: u64) -> bool {
         questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + left)
     }
@@ -184,8 +186,8 @@ impl Reconcile {
             ),
         };
         context.console.warn(&format!(
-            "repairs were skipped because a participant seems to be down: {unknown} of {asked} probes got no answer, \
-             and --max-unknown allows {}%{rest}",
+            "repairs were skipped because a participant seems to be down: {unknown} of {asked} \
+             probes got no answer, and --max-unknown allows {}%{rest}",
             self.max_unknown
         ));
         Ok(ExitStatus::Failed)
@@ -208,7 +210,8 @@ pub(super) async fn refresh_findings(
     }
 }
 
-/// The exit code for these repair results. If all were skipped, that counts as partial (3) rather than as a conflict.
+/// The exit code for these repair results. If all were skipped, that counts as partial (3) rather
+/// than as a conflict.
 fn status(results: &[ItemResult]) -> ExitStatus {
     match repair::status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,

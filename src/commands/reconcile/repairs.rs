@@ -12,7 +12,8 @@ use crate::sagas::ask::Questions;
 use crate::sagas::repair::{self, By, Task};
 use crate::store::postgres::named_lock::NamedLock;
 
-/// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit allows.
+/// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit
+/// allows.
 fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
     let mut new = 0;
     let is_due = |case: &Case, new: u64| {
@@ -68,7 +69,8 @@ pub(super) fn preview(
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
 ///
-/// Fails with unavailable (8) if the connection or the lock is lost. The next run resumes what was begun.
+/// Fails with unavailable (8) if the connection or the lock is lost. The next run resumes what was
+/// begun.
 pub(super) async fn make(
     context: &mut Context<'_>,
     definition: &Definition,

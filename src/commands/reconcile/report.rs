@@ -1,4 +1,5 @@
-//! The report of `reconcile`: one row per saga, with its problems, the participants' answers and the repair.
+//! The report of `reconcile`: one row per saga, with its problems, the participants' answers and
+//! the repair.
 
 use serde_json::json;
 
@@ -98,7 +99,8 @@ fn notes(
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
-                "Nothing was repaired. To apply all proposed repairs, rerun this command with `--apply --max-repairs {repairs}`"
+                "Nothing was repaired. To apply all proposed repairs, rerun this command with \
+                 `--apply --max-repairs {repairs}`"
             ));
         }
         Intent::Apply if repairs > 0 => {
@@ -136,7 +138,8 @@ fn notes(
         ),
         (
             found.uncompared,
-            "not compared with the ledger because of a missing amount, a missing timestamp or a duplicate id",
+            "not compared with the ledger because of a missing amount, a missing timestamp or a \
+             duplicate id",
         ),
     ] {
         if count > 0 {
@@ -194,41 +197,99 @@ pub static KIND: Kind<Case> = Kind {
     version: 1,
     doc: "One saga with a problem, and the proposed repair",
     columns: &[
-        Column::new("saga_id", "saga id").whole().shows(|case| case.saga_id.clone().into()),
-        Column::new("state", "its state, as named by the service; null if the saga was not found").spare_last()
-            .shows(|case| case.saga.as_ref().and_then(|saga| saga.state.clone()).into()),
+        Column::new("saga_id", "saga id")
+            .whole()
+            .shows(|case| case.saga_id.clone().into()),
+        Column::new(
+            "state",
+            "its state, as named by the service; null if the saga was not found",
+        )
+        .spare_last()
+        .shows(|case| {
+            case.saga
+                .as_ref()
+                .and_then(|saga| saga.state.clone())
+                .into()
+        }),
         Column::new(
             "repair",
-            "the proposed action: compensate, complete, record (its own compensation failed), wait (a participant is not responding, or a repair is running) or human (needs a manual decision)",
-        ).shows(|case| proposed(case).0.into()),
+            "the proposed action: compensate, complete, record (its own compensation failed), wait \
+             (a participant is not responding, or a repair is running) or human (needs a manual \
+             decision)",
+        )
+        .shows(|case| proposed(case).0.into()),
         Column::new(
             "result",
             "done, skipped, failed or pending (not confirmed yet); null if nothing was attempted",
-        ).shows(|case| case.repaired.as_ref().map(|repaired| repaired.outcome.result.name()).into()),
-        Column::new("amount", "money at risk, as an exact decimal string").right().spare_last()
-            .shows(|case| case.saga.as_ref().and_then(|saga| Some(saga.amount?.to_string())).into()),
-        Column::new("currency", "the currency of the amount").spare()
-            .shows(|case| case.saga.as_ref().and_then(|saga| saga.currency.clone()).into()),
-        Column::new("wrong", "what is wrong with it").wide().shows(|case| problems(case).into()),
-        Column::new("probes", "each participant's answer: durable, not-durable, repeated or unknown").wide()
-            .shows(|case| answers(case).into()),
+        )
+        .shows(|case| {
+            case.repaired
+                .as_ref()
+                .map(|repaired| repaired.outcome.result.name())
+                .into()
+        }),
+        Column::new("amount", "money at risk, as an exact decimal string")
+            .right()
+            .spare_last()
+            .shows(|case| {
+                case.saga
+                    .as_ref()
+                    .and_then(|saga| Some(saga.amount?.to_string()))
+                    .into()
+            }),
+        Column::new("currency", "the currency of the amount")
+            .spare()
+            .shows(|case| {
+                case.saga
+                    .as_ref()
+                    .and_then(|saga| saga.currency.clone())
+                    .into()
+            }),
+        Column::new("wrong", "what is wrong with it")
+            .wide()
+            .shows(|case| problems(case).into()),
+        Column::new(
+            "probes",
+            "each participant's answer: durable, not-durable, repeated or unknown",
+        )
+        .wide()
+        .shows(|case| answers(case).into()),
         Column::new(
             "repair_state",
-            "status of the repair: started, made, unknown, refused, done, compensation-failed or failed",
+            "status of the repair: started, made, unknown, refused, done, compensation-failed or \
+             failed",
         )
-        .wide().shows(|case| case.repaired.as_ref().and_then(|repaired| Some(repaired.state?.name())).into()),
-        Column::new("invariant", "the invariant that the repair is for").wide()
+        .wide()
+        .shows(|case| {
+            case.repaired
+                .as_ref()
+                .and_then(|repaired| Some(repaired.state?.name()))
+                .into()
+        }),
+        Column::new("invariant", "the invariant that the repair is for")
+            .wide()
             .shows(|case| case.chief().map(|problem| problem.invariant.clone()).into()),
-        Column::new("standing", "its standing, as in `saga list`").wide()
+        Column::new("standing", "its standing, as in `saga list`")
+            .wide()
             .shows(|case| case.standing.map(|standing| standing.name()).into()),
-        Column::new("overdue_since", "when it became overdue").wide().shows(|case| case.overdue.into()),
-        Column::new("operation_id", "the repair's operation in the audit log").wide()
-            .shows(|case| case.repaired.as_ref().map(|repaired| repaired.operation_id).into()),
+        Column::new("overdue_since", "when it became overdue")
+            .wide()
+            .shows(|case| case.overdue.into()),
+        Column::new("operation_id", "the repair's operation in the audit log")
+            .wide()
+            .shows(|case| {
+                case.repaired
+                    .as_ref()
+                    .map(|repaired| repaired.operation_id)
+                    .into()
+            }),
         Column::new(
             "message",
-            "the problem, the probe answers and why no repair was made, or the result of the repair",
+            "the problem, the probe answers and why no repair was made, or the result of the \
+             repair",
         )
-        .whole().shows(|case| message(case).into()),
+        .whole()
+        .shows(|case| message(case).into()),
     ],
     id: "saga_id",
     shape: Shape::List,
@@ -241,9 +302,21 @@ pub static KIND: Kind<Case> = Kind {
         ("left_out", "sagas beyond --limit"),
         ("asked", "probes run"),
         ("unanswered", "probes that got no answer"),
-        ("overdue_unknown", "sagas that have no id or could not be checked for delays"),
-        ("not_yet_reported", "sagas that differ from the ledger but changed after it was generated"),
-        ("uncompared", "sagas that could not be compared with the ledger"),
-        ("applied", "whether repairs were applied rather than only proposed"),
+        (
+            "overdue_unknown",
+            "sagas that have no id or could not be checked for delays",
+        ),
+        (
+            "not_yet_reported",
+            "sagas that differ from the ledger but changed after it was generated",
+        ),
+        (
+            "uncompared",
+            "sagas that could not be compared with the ledger",
+        ),
+        (
+            "applied",
+            "whether repairs were applied rather than only proposed",
+        ),
     ],
 };

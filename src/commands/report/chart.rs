@@ -1,6 +1,7 @@
 //! Stacked bars over time, as inline SVG.
 //!
-//! Widths are percentages and there is no `viewBox`, so the bars fit any screen while the labels keep their size.
+//! Widths are percentages and there is no `viewBox`, so the bars fit any screen while the labels
+//! keep their size.
 
 use super::clock::Clock;
 use super::html::{Html, Markup, html};
@@ -70,9 +71,9 @@ pub(super) fn chart(
         })
         .collect();
     html!(
-        "<ul class='legend'>{0}{1}</ul><svg class='chart' height='166' role='img' aria-label='{2}'>\
-         <line class='grid' x2='100%' y1='{3}' y2='{3}'/><text y='15'>{4}</text>{5}{6}{7}</svg>\
-         <p class='small'>{2}{8}</p>",
+        "<ul class='legend'>{0}{1}</ul><svg class='chart' height='166' role='img' \
+         aria-label='{2}'><line class='grid' x2='100%' y1='{3}' y2='{3}'/><text \
+         y='15'>{4}</text>{5}{6}{7}</svg><p class='small'>{2}{8}</p>",
         keys,
         (!changes.is_empty()).then(|| html!("<li><i class='mark'></i>operator change</li>")),
         html!(
@@ -98,7 +99,8 @@ fn x(window: &Window, time: Instant) -> f64 {
 fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html {
     let mut bars = Vec::new();
     for (period, edges) in window.edges.windows(2).enumerate() {
-        // Bars have a minimum width and height, so that a short period or a small count stays visible.
+        // Bars have a minimum width and height, so that a short period or a small count stays
+        // visible.
         let width = (x(window, edges[1]) - x(window, edges[0]) - 0.4).max(0.5);
         let mut top = AXIS;
         for layer in layers
@@ -109,7 +111,8 @@ fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html 
             let height = (HEIGHT * count as f64 / most as f64).max(1.5);
             top -= height;
             bars.push(html!(
-                "<rect class='{}' x='{}%' y='{}' width='{}%' height='{}'><title>{}: {} {}</title></rect>",
+                "<rect class='{}' x='{}%' y='{}' width='{}%' height='{}'><title>{}: {} \
+                 {}</title></rect>",
                 layer.colour,
                 x(window, edges[0]),
                 top,
@@ -129,7 +132,8 @@ fn axis(window: &Window, clock: Clock) -> Html {
     let label = |time: Instant| {
         let is_day = step.as_secs() >= 86_400 || clock.format(time, "%H%M") == "0000";
         html!(
-            "<line x1='{0}%' x2='{0}%' y1='{1}' y2='{2}'/><text x='{0}%' y='160' text-anchor='middle'>{3}</text>",
+            "<line x1='{0}%' x2='{0}%' y1='{1}' y2='{2}'/><text x='{0}%' y='160' \
+             text-anchor='middle'>{3}</text>",
             x(window, time),
             AXIS,
             AXIS + 5.0,

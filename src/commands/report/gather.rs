@@ -1,4 +1,5 @@
-//! Reads the parts of a report, each in a transaction of its own, so that one that fails hides no other.
+//! Reads the parts of a report, each in a transaction of its own, so that one that fails hides no
+//! other.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -38,7 +39,8 @@ const WITHIN: Duration = Duration::from_secs(2);
 const LISTED: i64 = 20;
 const CHARTED_STREAMS: i64 = 500;
 const CHANGES: usize = 200;
-/// The resolution of the database's times. It turns a limit that excludes its time into one that includes it.
+/// The resolution of the database's times. It turns a limit that excludes its time into one that
+/// includes it.
 const TICK: Duration = Duration::from_micros(1);
 
 impl Report {
@@ -137,7 +139,8 @@ pub(super) struct Reader<'r> {
     store: &'r mut Store,
     service: &'r str,
     pub window: &'r Window,
-    /// For errors, which must be redacted before they are normalized: that breaks up tokens and checksums.
+    /// For errors, which must be redacted before they are normalized: that breaks up tokens and
+    /// checksums.
     redactor: &'r Redactor,
     gaps: Vec<Gap>,
 }
@@ -147,7 +150,8 @@ impl Reader<'_> {
         self.store.limits().statement
     }
 
-    /// Reads one part, and notes a gap if that fails. `what` completes the sentence "Could not read ..".
+    /// Reads one part, and notes a gap if that fails. `what` completes the sentence "Could not read
+    /// ..".
     pub async fn read<T>(
         &mut self,
         part: Part,
@@ -259,7 +263,8 @@ impl Reader<'_> {
             self.left_out(
                 Part::StuckStreams,
                 format!(
-                    "The chart shows only the oldest stuck streams ({}). Run {all} to list them all.",
+                    "The chart shows only the oldest stuck streams ({}). Run {all} to list them \
+                     all.",
                     series.total()
                 ),
             );
@@ -326,7 +331,10 @@ impl Reader<'_> {
             let all = command!("audit list --since {}", self.window.since).of(self.service);
             self.left_out(
                 Part::Changes,
-                format!("Showing {CHANGES} changes (each actor's most recent). Run {all} to list them all."),
+                format!(
+                    "Showing {CHANGES} changes (each actor's most recent). Run {all} to list them \
+                     all."
+                ),
             );
         }
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));

@@ -52,7 +52,8 @@ impl FromIterator<Html> for Html {
     }
 }
 
-/// Like `format!`. Because of `concat!`, the template cannot capture a variable, which would not be escaped.
+/// Like `format!`. Because of `concat!`, the template cannot capture a variable, which would not be
+/// escaped.
 macro_rules! html {
     ($template:literal $(, $value:expr)* $(,)?) => {
         Html(std::fmt::format(format_args!(concat!($template) $(, $value.markup())*)))

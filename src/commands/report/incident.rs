@@ -1,4 +1,5 @@
-//! The numbers of a report. It is plain data that can go to another thread, and has no bodies and no raw errors.
+//! The numbers of a report. It is plain data that can go to another thread, and has no bodies and
+//! no raw errors.
 
 use uuid::Uuid;
 
@@ -92,7 +93,8 @@ pub struct Change {
 }
 
 impl Change {
-    /// A runbook counts its steps as items, and each step that changes something has its own record.
+    /// A runbook counts its steps as items, and each step that changes something has its own
+    /// record.
     pub fn items_changed(&self) -> i64 {
         if self.action == Action::Runbook.name() {
             0
@@ -139,7 +141,8 @@ impl Hold {
 pub struct Gap {
     pub part: Part,
     pub why: String,
-    /// True if reading failed. False if there is nothing to read, it was not asked for, or a list was cut.
+    /// True if reading failed. False if there is nothing to read, it was not asked for, or a list
+    /// was cut.
     pub failed: bool,
 }
 

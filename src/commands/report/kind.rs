@@ -55,18 +55,39 @@ fn timeline(incident: &Incident) -> Rows {
 }
 
 const TIMELINE: &[Field<Period>] = &[
-    Column::new("from", "start of the period; null for the open-ended first period")
-        .shows(|row| row.from.into()),
-    Column::new("until", "end of the period; null for the open-ended last period").shows(|row| row.until.into()),
-    Column::new("recovered", "dead letters from this period that were recovered, excluding those that maintenance closed without running them")
-        .shows(|row| row.recovered.into()),
+    Column::new(
+        "from",
+        "start of the period; null for the open-ended first period",
+    )
+    .shows(|row| row.from.into()),
+    Column::new(
+        "until",
+        "end of the period; null for the open-ended last period",
+    )
+    .shows(|row| row.until.into()),
+    Column::new(
+        "recovered",
+        "dead letters from this period that were recovered, excluding those that maintenance \
+         closed without running them",
+    )
+    .shows(|row| row.recovered.into()),
     Column::new("not_recovered", "all other dead letters from this period")
         .shows(|row| row.not_recovered.into()),
-    Column::new("stuck_streams", "currently stuck streams whose head was stored in this period")
-        .shows(|row| row.stuck_streams.into()),
-    Column::new("outbox", "outbox rows stored in this period that are still unprocessed")
-        .shows(|row| row.outbox.into()),
-    Column::new("inbox", "inbox rows stored in this period that are still unprocessed").shows(|row| row.inbox.into()),
+    Column::new(
+        "stuck_streams",
+        "currently stuck streams whose head was stored in this period",
+    )
+    .shows(|row| row.stuck_streams.into()),
+    Column::new(
+        "outbox",
+        "outbox rows stored in this period that are still unprocessed",
+    )
+    .shows(|row| row.outbox.into()),
+    Column::new(
+        "inbox",
+        "inbox rows stored in this period that are still unprocessed",
+    )
+    .shows(|row| row.inbox.into()),
     Column::new("perspective", "the same for projections").shows(|row| row.perspective.into()),
 ];
 
@@ -184,13 +205,22 @@ pub static KIND: Kind<Incident> = Kind {
     columns: &[
         Column::new("service", "the service's schema").shows(|row| row.service.clone().into()),
         Column::new("database", "its database").shows(|row| row.database.clone().into()),
-        Column::new("since", "start of the report period (inclusive)").shows(|row| row.window.since.into()),
-        Column::new("until", "end of the report period (exclusive)").shows(|row| row.window.until.into()),
+        Column::new("since", "start of the report period (inclusive)")
+            .shows(|row| row.window.since.into()),
+        Column::new("until", "end of the report period (exclusive)")
+            .shows(|row| row.window.until.into()),
         Column::new("read_at", "when the database was read").shows(|row| row.read_at.into()),
-        Column::new("dead_letters", "dead letters from this period that are still stored")
-            .shows(|row| row.dead_letters().into()),
-        Column::new("not_recovered", "how many of them were not recovered")
-            .shows(|row| row.deaths.as_ref().map(|deaths| deaths.not_recovered.total()).into()),
+        Column::new(
+            "dead_letters",
+            "dead letters from this period that are still stored",
+        )
+        .shows(|row| row.dead_letters().into()),
+        Column::new("not_recovered", "how many of them were not recovered").shows(|row| {
+            row.deaths
+                .as_ref()
+                .map(|deaths| deaths.not_recovered.total())
+                .into()
+        }),
         Column::new(
             "shared_dead_letters",
             "whether the dead letters are shared by all services in the database",
@@ -201,28 +231,91 @@ pub static KIND: Kind<Incident> = Kind {
             "currently stuck streams; there may be more if left_out lists this part",
         )
         .shows(|row| row.stuck.as_ref().map(|stuck| stuck.count).into()),
-        Column::new("backlog", "work rows that are unprocessed now").shows(|row| row.unprocessed().into()),
-        Column::new("error_count", "number of distinct errors among the dead letters")
-            .shows(|row| row.errors.as_ref().map(|errors| errors.among).into()),
+        Column::new("backlog", "work rows that are unprocessed now")
+            .shows(|row| row.unprocessed().into()),
+        Column::new(
+            "error_count",
+            "number of distinct errors among the dead letters",
+        )
+        .shows(|row| row.errors.as_ref().map(|errors| errors.among).into()),
         Column::new("tenant_count", "number of tenants with dead letters")
             .shows(|row| row.tenants.as_ref().map(|tenants| tenants.among).into()),
-        Column::new("customer_count", "number of customers with dead letters")
-            .shows(|row| row.customers.as_ref().map(|customers| customers.among).into()),
-        Column::nested("timeline", "the data behind the charts", &TIMELINE).shows(|row| timeline(row).into()),
-        Column::nested("errors", "the 20 errors with the most dead letters", &ERRORS)
-            .shows(|row| row.errors.as_ref().map(|errors| Rows::of(ERRORS, &errors.rows)).into()),
-        Column::nested("tenants", "the 20 tenants with the most dead letters", &AFFECTED)
-            .shows(|row| row.tenants.as_ref().map(|tenants| Rows::of(AFFECTED, &tenants.rows)).into()),
-        Column::nested("customers", "the 20 customers with the most dead letters", &AFFECTED)
-            .shows(|row| row.customers.as_ref().map(|customers| Rows::of(AFFECTED, &customers.rows)).into()),
-        Column::nested("money", "the totals that could be read; left_out lists the others", &MONEY)
-            .shows(|row| Rows::of(MONEY, &row.money).into()),
-        Column::nested("changes", "up to 200 changes from this period (each actor's most recent); excludes unattended runs that changed nothing", &CHANGES)
-            .shows(|row| row.changes.as_ref().map(|changes| Rows::of(CHANGES, changes)).into()),
-        Column::nested("needs", "what currently needs attention, as in `overview`", &NEEDS)
-            .shows(|row| row.needs.as_ref().map(|needs| Rows::of(NEEDS, needs)).into()),
-        Column::nested("on_hold", "held dead letters, messages parked with whizbang, and acknowledged checks", &ON_HOLD)
-            .shows(|row| Rows::of(ON_HOLD, &row.on_hold).into()),
+        Column::new("customer_count", "number of customers with dead letters").shows(|row| {
+            row.customers
+                .as_ref()
+                .map(|customers| customers.among)
+                .into()
+        }),
+        Column::nested("timeline", "the data behind the charts", &TIMELINE)
+            .shows(|row| timeline(row).into()),
+        Column::nested(
+            "errors",
+            "the 20 errors with the most dead letters",
+            &ERRORS,
+        )
+        .shows(|row| {
+            row.errors
+                .as_ref()
+                .map(|errors| Rows::of(ERRORS, &errors.rows))
+                .into()
+        }),
+        Column::nested(
+            "tenants",
+            "the 20 tenants with the most dead letters",
+            &AFFECTED,
+        )
+        .shows(|row| {
+            row.tenants
+                .as_ref()
+                .map(|tenants| Rows::of(AFFECTED, &tenants.rows))
+                .into()
+        }),
+        Column::nested(
+            "customers",
+            "the 20 customers with the most dead letters",
+            &AFFECTED,
+        )
+        .shows(|row| {
+            row.customers
+                .as_ref()
+                .map(|customers| Rows::of(AFFECTED, &customers.rows))
+                .into()
+        }),
+        Column::nested(
+            "money",
+            "the totals that could be read; left_out lists the others",
+            &MONEY,
+        )
+        .shows(|row| Rows::of(MONEY, &row.money).into()),
+        Column::nested(
+            "changes",
+            "up to 200 changes from this period (each actor's most recent); excludes unattended \
+             runs that changed nothing",
+            &CHANGES,
+        )
+        .shows(|row| {
+            row.changes
+                .as_ref()
+                .map(|changes| Rows::of(CHANGES, changes))
+                .into()
+        }),
+        Column::nested(
+            "needs",
+            "what currently needs attention, as in `overview`",
+            &NEEDS,
+        )
+        .shows(|row| {
+            row.needs
+                .as_ref()
+                .map(|needs| Rows::of(NEEDS, needs))
+                .into()
+        }),
+        Column::nested(
+            "on_hold",
+            "held dead letters, messages parked with whizbang, and acknowledged checks",
+            &ON_HOLD,
+        )
+        .shows(|row| Rows::of(ON_HOLD, &row.on_hold).into()),
         Column::nested("left_out", "what is missing from the report", &LEFT_OUT)
             .shows(|row| Rows::of(LEFT_OUT, &row.left_out).into()),
     ],

@@ -1,6 +1,8 @@
-//! `whizbang report`: what happened, who was affected, what was done and what is left, for the morning after.
+//! `whizbang report`: what happened, who was affected, what was done and what is left, for the
+//! morning after.
 //!
-//! `gather` reads an [`Incident`] for each service. The page, the JSON and the terminal summary are all made from it.
+//! `gather` reads an [`Incident`] for each service. The page, the JSON and the terminal summary are
+//! all made from it.
 
 mod chart;
 mod clock;
@@ -98,7 +100,8 @@ impl Report {
         self.print(fleet.console, &incidents, &missing)
     }
 
-    /// Writes the page if `--to` asks for it, and prints the summary for people. `missing` names databases that failed.
+    /// Writes the page if `--to` asks for it, and prints the summary for people. `missing` names
+    /// databases that failed.
     fn print(
         &self,
         console: &mut Console,

@@ -1,4 +1,5 @@
-//! Reads how much money is affected: from the bodies of dead letters, and from the configured sagas.
+//! Reads how much money is affected: from the bodies of dead letters, and from the configured
+//! sagas.
 
 use std::collections::BTreeSet;
 
@@ -13,12 +14,14 @@ use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::service::{incident, sagas};
 
-const NO_PATH: &str = "Dead letter amounts are unknown. Specify the amount's path in the message body, for example \
-                       `--amount payload.total.amount --currency payload.total.currency`.";
-const NO_SAGAS: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query returns `amount` and \
-                        `currency` columns.";
+const NO_PATH: &str = "Dead letter amounts are unknown. Specify the amount's path in the message \
+                       body, for example `--amount payload.total.amount --currency \
+                       payload.total.currency`.";
+const NO_SAGAS: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query returns \
+                        `amount` and `currency` columns.";
 
-/// A place in the body of a message, as the keys that lead there from the envelope of its dead letter.
+/// A place in the body of a message, as the keys that lead there from the envelope of its dead
+/// letter.
 #[derive(Clone, Debug)]
 pub(super) struct BodyPath(Vec<String>);
 
@@ -80,11 +83,12 @@ pub(super) async fn in_bodies(
     sums.collect()
 }
 
-/// Kind, id, start and amount of a saga. The id alone is not enough, because two services may both count from 1.
+/// Kind, id, start and amount of a saga. The id alone is not enough, because two services may both
+/// count from 1.
 type Identity = (String, String, Option<Instant>, Option<String>);
 
-/// The sagas that were already summed for earlier services. A query that names its schema returns the same sagas for
-/// every service.
+/// The sagas that were already summed for earlier services. A query that names its schema returns
+/// the same sagas for every service.
 pub(super) type Summed = BTreeSet<Identity>;
 
 pub(super) async fn in_sagas(
@@ -146,7 +150,8 @@ pub(super) async fn in_sagas(
 
 /// Sums the sagas that began before `until` and have not ended.
 ///
-/// Also returns how many sagas have an unknown standing, and how many were left out because they are in `summed`.
+/// Also returns how many sagas have an unknown standing, and how many were left out because they
+/// are in `summed`.
 async fn of_kind(
     tx: &mut ReadTx<'_>,
     definition: &Definition,

@@ -85,8 +85,9 @@ fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
         )
     });
     html!(
-        "<article id='s{}'><header><p class='kicker'>Incident report</p><h1>{}</h1><p>{} ({})</p>\
-         <p class='small'>“Now” is {}, when the database was read.</p></header>\n{}<nav>{}</nav>\n{}</article>",
+        "<article id='s{}'><header><p class='kicker'>Incident report</p><h1>{}</h1><p>{} \
+         ({})</p><p class='small'>“Now” is {}, when the database was read.</p></header>\n\
+         {}<nav>{}</nav>\n{}</article>",
         number,
         incident.name(),
         clock.window(&incident.window),
@@ -128,7 +129,8 @@ fn opening(number: i64, incident: &Incident) -> Html {
         )
     });
     html!(
-        "<a class='verdict {}' href='#left{}'>{}</a>{}{}<dl class='figures'>{}</dl><dl class='facts'>{}</dl>",
+        "<a class='verdict {}' href='#left{}'>{}</a>{}{}<dl class='figures'>{}</dl><dl \
+         class='facts'>{}</dl>",
         state,
         number,
         verdict,
@@ -182,7 +184,8 @@ fn note_of_more(shown: usize, among: i64) -> Option<Html> {
 fn meter(count: i64, most: i64) -> Html {
     let width = (100.0 * count as f64 / most.max(1) as f64).max(1.0);
     html!(
-        "<svg class='meter' height='4' aria-hidden='true'><rect width='{}%' height='4' rx='2'/></svg>",
+        "<svg class='meter' height='4' aria-hidden='true'><rect width='{}%' height='4' \
+         rx='2'/></svg>",
         width
     )
 }
@@ -241,12 +244,14 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
         },
     });
     html!(
-        "<p class='about'>The database keeps no history of stuck streams or of the backlog. Those two charts show \
-         only what is still waiting, so the incident may have been larger.</p>{}{}{}",
+        "<p class='about'>The database keeps no history of stuck streams or of the backlog. Those \
+         two charts show only what is still waiting, so the incident may have been \
+         larger.</p>{}{}{}",
         figure(
             Part::DeadLetters,
             "Dead letters",
-            "By time dead-lettered. A replayed message may not count as recovered until it has run. Deleted dead letters are not included.",
+            "By time dead-lettered. A replayed message may not count as recovered until it has \
+             run. Deleted dead letters are not included.",
             deaths.collect()
         ),
         figure(
@@ -282,8 +287,8 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
         };
         let waiting = counted(group.needs_decision, "needs a decision", "need a decision");
         html!(
-            "<li><div><b class='count'>{}</b>{}</div><div><p>{}</p><p class='small'>{}{} to {}{}</p>\
-             <code class='command quiet'>{}</code></div></li>\n",
+            "<li><div><b class='count'>{}</b>{}</div><div><p>{}</p><p class='small'>{}{} to \
+             {}{}</p><code class='command quiet'>{}</code></div></li>\n",
             group.count,
             meter(group.count, most),
             text,
@@ -299,7 +304,8 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
         )
     };
     html!(
-        "<p class='about'>Dead letters grouped by error signature, with ids, numbers and quoted values removed.</p>{}{}",
+        "<p class='about'>Dead letters grouped by error signature, with ids, numbers and quoted \
+         values removed.</p>{}{}",
         list(
             "errors",
             &errors.rows,
@@ -312,7 +318,8 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
 
 fn customers(incident: &Incident) -> Html {
     html!(
-        "<p class='about'>Tenants and customers with dead letters, based on each message's scope.</p>{}{}{}",
+        "<p class='about'>Tenants and customers with dead letters, based on each message's \
+         scope.</p>{}{}{}",
         gaps(incident, Part::Customers),
         incident
             .tenants
@@ -380,7 +387,8 @@ fn table(headings: [&str; 3], rows: Html) -> Html {
 fn money(incident: &Incident) -> Html {
     if incident.money.is_empty() && !incident.lacks(Part::Money) {
         return html!(
-            "<p class='empty'>No dead letters were found in this period, and all sagas have ended.</p>"
+            "<p class='empty'>No dead letters were found in this period, and all sagas have \
+             ended.</p>"
         );
     }
     let row = |sum: &Sum| {
@@ -404,8 +412,9 @@ fn money(incident: &Incident) -> Html {
         )
     });
     let about = html!(
-        "<p class='about'>These amounts are affected, but not necessarily lost. The totals overlap, so don't add them. Each message \
-         counts once, but one order may have several messages. Saga totals reflect current status and include older sagas.</p>"
+        "<p class='about'>These amounts are affected, but not necessarily lost. The totals \
+         overlap, so don't add them. Each message counts once, but one order may have several \
+         messages. Saga totals reflect current status and include older sagas.</p>"
     );
     html!(
         "{}{}{}",
@@ -432,8 +441,9 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
             .flatten()
             .map(|(class, text)| html!(" <span class='tag {}'>{}</span>", class, text));
         html!(
-            "<li><div class='small'>{}</div><div><p><b>{}</b> by <bdi>{}</bdi>: {}{}</p>\
-             <blockquote dir='auto'>{}</blockquote><code class='command quiet'>{}</code></div></li>\n",
+            "<li><div class='small'>{}</div><div><p><b>{}</b> by <bdi>{}</bdi>: \
+             {}{}</p><blockquote dir='auto'>{}</blockquote><code class='command \
+             quiet'>{}</code></div></li>\n",
             clock.short(change.started_at),
             change.action,
             change.actor,
@@ -444,7 +454,8 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
         )
     };
     html!(
-        "<p class='about'>Changes made with whizbang, who made them and why. Changes made any other way are not in the audit log.</p>{}{}",
+        "<p class='about'>Changes made with whizbang, who made them and why. Changes made any \
+         other way are not in the audit log.</p>{}{}",
         incident.changes.as_deref().map(|changes| list(
             "steps",
             changes,
@@ -458,8 +469,8 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
 fn holds(incident: &Incident, clock: Clock) -> Html {
     let row = |hold: &Hold| {
         html!(
-            "<li><div class='small'>{}</div><div><p><b>{}</b>{}</p>\
-             <blockquote dir='auto'>{}</blockquote><code class='command quiet'>{}</code></div></li>\n",
+            "<li><div class='small'>{}</div><div><p><b>{}</b>{}</p><blockquote \
+             dir='auto'>{}</blockquote><code class='command quiet'>{}</code></div></li>\n",
             hold.since
                 .map(|since| clock.short(since))
                 .unwrap_or_default(),
@@ -481,14 +492,16 @@ fn holds(incident: &Incident, clock: Clock) -> Html {
 fn tasks(incident: &Incident) -> Html {
     let row = |task: &Task| {
         html!(
-            "<li><div><span class='tag {0}'>{0}</span></div><div><p>{1}</p><code class='command'>{2}</code></div></li>\n",
+            "<li><div><span class='tag {0}'>{0}</span></div><div><p>{1}</p><code \
+             class='command'>{2}</code></div></li>\n",
             task.state,
             prose(&task.text),
             task.command,
         )
     };
     html!(
-        "<p class='about'>Current problems, regardless of when they started. Acknowledged checks are excluded.</p>{}{}",
+        "<p class='about'>Current problems, regardless of when they started. Acknowledged checks \
+         are excluded.</p>{}{}",
         list(
             "steps",
             incident.needs.as_deref().unwrap_or_default(),

@@ -28,7 +28,8 @@ pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(count), if count == 1 { one } else { many })
 }
 
-/// Says whether anything is left to do, as a state of `check` (such as `warning`) and as a sentence.
+/// Says whether anything is left to do, as a state of `check` (such as `warning`) and as a
+/// sentence.
 pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
     match incident.needs.as_deref() {
         Some([]) if !incident.lacks(Part::Needs) => (
@@ -218,7 +219,8 @@ pub(super) fn amount(sum: &Sum) -> String {
     }
 }
 
-/// The summary for a terminal. If there are `several` services, the verdict names the one it is about.
+/// The summary for a terminal. If there are `several` services, the verdict names the one it is
+/// about.
 pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: bool) -> String {
     let mut lines = vec![
         format!("{}, {}", incident.name(), clock.window(&incident.window)),

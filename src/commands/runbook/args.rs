@@ -32,13 +32,15 @@ pub struct RunbookArgs {
     /// Validate the file and list its steps without running them
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     check: bool,
-    /// Post to the webhook configured as `[notify.NAME]` when a step starts to fail, and when it succeeds again
+    /// Post to the webhook configured as `[notify.NAME]` when a step starts to fail, and when it
+    /// succeeds again
     #[arg(long, value_name = "NAME", conflicts_with_all = ["check", "dry_run"])]
     pub notify: Option<String>,
     #[command(flatten)]
     alone: AloneFlags,
     /// Reason for the changes, for the audit log [default: from the file] [env: WHIZBANG_REASON]
-    // The id differs from that of a change's `--reason`, which is required. This one may come from the file.
+    // The id differs from that of a change's `--reason`, which is required. This one may come from
+    // the file.
     #[arg(
         long = "reason",
         id = "runbook_reason",

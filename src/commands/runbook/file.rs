@@ -21,7 +21,8 @@ use crate::view::Format;
 /// The format description that `--help` shows, one key per line.
 const FORMAT: &str = include_str!("format.txt");
 
-/// Commands that a step may not run, because they need a terminal or would take the runbook's own lock.
+/// Commands that a step may not run, because they need a terminal or would take the runbook's own
+/// lock.
 const FORBIDDEN_COMMANDS: [&str; 3] = ["runbook", "watch", "demo"];
 
 #[derive(Deserialize)]
@@ -304,7 +305,8 @@ fn condition(file: ConditionFile) -> Condition {
 
 /// Rejects an invalid command line, or one with flags that the runbook sets itself.
 ///
-/// Only the parser can say which command the words name, because flags may stand before and between them.
+/// Only the parser can say which command the words name, because flags may stand before and between
+/// them.
 fn parse_command(
     run: &[String],
     program: &clap::Command,
@@ -370,7 +372,8 @@ fn parse_command(
     }
     if globals.output.format != Format::Table {
         return Err(
-            "can't set an output format; runbooks read JSON, or the default output with `output = \"text\"`"
+            "can't set an output format; runbooks read JSON, or the default output with `output = \
+             \"text\"`"
                 .to_owned(),
         );
     }

@@ -1,6 +1,7 @@
 //! Runs each step as a child process.
 //!
-//! A step thus has its own connection and runtime, handles Ctrl-C as usual, and a panic or hang fails only that step.
+//! A step thus has its own connection and runtime, handles Ctrl-C as usual, and a panic or hang
+//! fails only that step.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -44,7 +45,8 @@ impl Launcher {
         })
     }
 
-    /// Runs a step with extra flags until it ends or times out. Returns its result and any output that is not a report.
+    /// Runs a step with extra flags until it ends or times out. Returns its result and any output
+    /// that is not a report.
     pub async fn run(
         &self,
         step: &Step,
@@ -140,8 +142,8 @@ impl Launcher {
     }
 }
 
-/// If this process is a step of a runbook that makes changes, it ends when the runbook does, even if the runbook is
-/// killed. Otherwise it could overlap with the next run, which may start at once.
+/// If this process is a step of a runbook that makes changes, it ends when the runbook does, even
+/// if the runbook is killed. Otherwise it could overlap with the next run, which may start at once.
 ///
 /// This works only on Linux. Elsewhere the step runs to completion.
 #[cfg_attr(not(target_os = "linux"), allow(unused_variables))]

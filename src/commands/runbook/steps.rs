@@ -24,7 +24,8 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
 
-const SKIPPED: &str = "The runbook stopped because the step skipped messages. To continue anyway, set this in the step: allow_skipped = true";
+const SKIPPED: &str = "The runbook stopped because the step skipped messages. To continue anyway, \
+                       set this in the step: allow_skipped = true";
 
 const FOUND: &str = "The step failed because --fail-if-found or --fail-if-new found a match";
 
@@ -176,7 +177,8 @@ impl Steps<'_> {
         })
     }
 
-    /// Runs a step if its conditions hold. Also returns what it contributes to the runbook's exit code.
+    /// Runs a step if its conditions hold. Also returns what it contributes to the runbook's exit
+    /// code.
     async fn step(
         &self,
         context: &mut Context<'_>,
@@ -328,7 +330,8 @@ impl Steps<'_> {
     }
 }
 
-/// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already reported.
+/// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already
+/// reported.
 fn without_fail_if_new(step: &Step) -> Step {
     let mut run = Vec::with_capacity(step.run.len());
     let mut words = step.run.iter();

@@ -35,7 +35,8 @@ pub struct ByHand {
     id: String,
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Invariant to record the repair under [default: from the saga's open repair or finding, or past-deadline]
+    /// Invariant to record the repair under [default: from the saga's open repair or finding, or
+    /// past-deadline]
     #[arg(long, value_name = "NAME")]
     invariant: Option<String>,
     /// Repeat a repair that was already attempted
@@ -48,8 +49,8 @@ pub struct ByHand {
 impl ByHand {
     /// Repairs the saga, or previews the repair.
     ///
-    /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if several kinds have
-    /// the id.
+    /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if
+    /// several kinds have the id.
     pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
         let step = OneStep::new(context, repair.action(), &self.change)?;
@@ -59,7 +60,10 @@ impl ByHand {
             .iter()
             .any(|probe| matches!(probe.call.what, Callee::Command(_)));
         if starts_program && context.fleet_member().is_some() {
-            context.console.note("the saga was found, but the repair was not checked because --fleet doesn't run external probe commands");
+            context.console.note(
+                "the saga was found, but the repair was not checked because --fleet doesn't run \
+                 external probe commands",
+            );
             return Ok(Previewed::ready(1).into());
         }
         let ids = [saga.saga_id.clone()];
@@ -161,8 +165,8 @@ impl ByHand {
 
 /// Carries out an approved repair.
 ///
-/// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then stays valid. Fails
-/// with declined (5) if the approval has been used already.
+/// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then
+/// stays valid. Fails with declined (5) if the approval has been used already.
 pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
     let RepairOptions {
         saga: name,
@@ -193,7 +197,8 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     else {
         return Err(repair::not_one(saga_id, &[]));
     };
-    // The approval covers this version only, so the repair does not start if the saga has changed since.
+    // The approval covers this version only, so the repair does not start if the saga has changed
+    // since.
     saga.version = version;
     let by = By::Person { again };
     let task = Task {
@@ -248,10 +253,11 @@ async fn finish(
     Ok(OneStep::report(context, action, &settled)?.with_status(status))
 }
 
-/// Picks the invariant to record the repair under, so that one problem is not repaired twice under two names.
+/// Picks the invariant to record the repair under, so that one problem is not repaired twice under
+/// two names.
 ///
-/// An open repair of the same kind comes first, then an earlier one, then the saga's open finding if it has exactly
-/// one.
+/// An open repair of the same kind comes first, then an earlier one, then the saga's open finding
+/// if it has exactly one.
 fn choose_invariant(
     definition: &Definition,
     known: &[RecordedRepair],

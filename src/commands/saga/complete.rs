@@ -1,4 +1,5 @@
-//! `whizbang saga complete`: marks a saga as completed once every effect is proved. It needs approval.
+//! `whizbang saga complete`: marks a saga as completed once every effect is proved. It needs
+//! approval.
 
 use clap::Args;
 
@@ -15,8 +16,8 @@ pub struct Complete {
 }
 
 impl Complete {
-    /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After approval, `operation apply`
-    /// carries it out.
+    /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After
+    /// approval, `operation apply` carries it out.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.by_hand.run(context, Repair::Complete).await
     }

@@ -131,27 +131,52 @@ pub(super) fn odd_cell(saga: &Saga) -> Cell {
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
     [
-        Column::new("saga", "saga name: NAME in [saga.NAME], or a library saga's SagaName")
-            .shows(|row| row.kind.clone().into()),
-        Column::new("saga_id", "saga id").whole().shows(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
+        Column::new(
+            "saga",
+            "saga name: NAME in [saga.NAME], or a library saga's SagaName",
+        )
+        .shows(|row| row.kind.clone().into()),
+        Column::new("saga_id", "saga id")
+            .whole()
+            .shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("state", "its state, as named by the service")
+            .shows(|row| row.saga.state.clone().into()),
         Column::new(
             "standing",
-            "derived from the state by the configuration: running, compensating, compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
+            "derived from the state by the configuration: running, compensating, \
+             compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
         )
-        .labelled("Status").spare().shows(|row| row.standing.name().into()),
-        Column::new("progress", "its progress, as returned by the query").spare()
+        .labelled("Status")
+        .spare()
+        .shows(|row| row.standing.name().into()),
+        Column::new("progress", "its progress, as returned by the query")
+            .spare()
             .shows(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started").spare_last().shows(|row| row.saga.started_at.into()),
-        Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it must finish").ahead().spare().shows(|row| row.saga.deadline.into()),
-        Column::new("amount", "money at risk until it ends, as an exact decimal string").right().spare_last()
-            .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
-        Column::new("currency", "the currency of the amount").spare()
+        Column::new("started_at", "when it started")
+            .spare_last()
+            .shows(|row| row.saga.started_at.into()),
+        Column::new("updated_at", "when it last changed")
+            .spare()
+            .shows(|row| row.saga.updated_at.into()),
+        Column::new("deadline", "when it must finish")
+            .ahead()
+            .spare()
+            .shows(|row| row.saga.deadline.into()),
+        Column::new(
+            "amount",
+            "money at risk until it ends, as an exact decimal string",
+        )
+        .right()
+        .spare_last()
+        .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
+        Column::new("currency", "the currency of the amount")
+            .spare()
             .shows(|row| row.saga.currency.clone().into()),
-        Column::new("version", "the version that the next update must match").wide()
+        Column::new("version", "the version that the next update must match")
+            .wide()
             .shows(|row| row.saga.version.clone().into()),
-        Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
+        Column::new("odd", "values in its row that could not be read")
+            .shows(|row| odd_cell(&row.saga)),
     ]
 }
 

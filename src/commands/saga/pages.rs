@@ -1,4 +1,5 @@
-//! Paging for sagas. The configured queries return them in any order, so we scan all and keep the first page.
+//! Paging for sagas. The configured queries return them in any order, so we scan all and keep the
+//! first page.
 
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
@@ -46,8 +47,8 @@ impl Position for Place {
     }
 }
 
-/// Collects the first rows after a cursor from an unordered stream. It holds about two pages or 1,000 rows, whichever
-/// is more.
+/// Collects the first rows after a cursor from an unordered stream. It holds about two pages or
+/// 1,000 rows, whichever is more.
 pub struct PageCollector<R> {
     after: Option<(Place, String)>,
     /// See [`Context::cursor_prefix`].

@@ -97,17 +97,27 @@ pub static KIND: Kind<ProbeRow> = Kind {
     version: 1,
     doc: "One participant's answer about one saga",
     columns: &[
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME]").shows(|row| row.kind.clone().into()),
-        Column::new("saga_id", "its id").whole().shows(|row| row.saga_id.clone().into()),
+        Column::new("saga", "the kind of saga: NAME of [saga.NAME]")
+            .shows(|row| row.kind.clone().into()),
+        Column::new("saga_id", "its id")
+            .whole()
+            .shows(|row| row.saga_id.clone().into()),
         Column::new("probe", "the probe that was run").shows(|row| row.probe.clone().into()),
         Column::new(
             "answer",
-            "durable (the effect exists), not-durable (it doesn't), repeated (it exists more than once) or unknown",
-        ).shows(|row| row.reply.answer.name().into()),
-        Column::new("took", "how long the probe took").right().shows(|row| row.reply.took.into()),
-        Column::new("details", "additional data from the participant, as JSON").wide()
+            "durable (the effect exists), not-durable (it doesn't), repeated (it exists more than \
+             once) or unknown",
+        )
+        .shows(|row| row.reply.answer.name().into()),
+        Column::new("took", "how long the probe took")
+            .right()
+            .shows(|row| row.reply.took.into()),
+        Column::new("details", "additional data from the participant, as JSON")
+            .wide()
             .shows(|row| row.reply.details.clone().into()),
-        Column::new("why", "why the answer is unknown").whole().shows(|row| row.reply.answer.why().into()),
+        Column::new("why", "why the answer is unknown")
+            .whole()
+            .shows(|row| row.reply.answer.why().into()),
     ],
     id: "saga_id",
     shape: Shape::List,

@@ -186,13 +186,15 @@ macro_rules! figures {
                 .shows(|row| row.figures.tally.count(Standing::Failed).into()),
             Column::new(
                 "success_rate",
-                "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or some outcomes are unknown",
+                "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or \
+                 some outcomes are unknown",
             )
             .right().shows(|row| row.figures.success_rate().map(Cell::Share).into()),
             Column::new("median_time", "median duration of ended sagas, from start to updated_at").right()
                 .shows(|row| row.figures.median.into()),
             Column::new("p95_time", "95th percentile duration of ended sagas").right().shows(|row| row.figures.p95.into()),
-            Column::new("past_sla", "sagas stuck past their deadline or SLA; excludes late sagas that are still making progress").right()
+            Column::new("past_sla", "sagas stuck past their deadline or SLA; excludes late sagas \
+                                     that are still making progress").right()
                 .shows(|row| row.figures.tally.late.into()),
             Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays").right().spare()
                 .shows(|row| row.figures.tally.late_unknown.into()),
@@ -208,11 +210,28 @@ macro_rules! figures {
 const AT_RISK: &[Field<(Option<String>, Money)>] = &[
     Column::new("currency", "the currency; null if the row has none")
         .shows(|(currency, _)| currency.clone().into()),
-    Column::new("amount", "total for this currency, as an exact decimal string; null if no amount is known or the total exceeds 38 digits").right()
-        .shows(|(_, money)| money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string()).into()),
-    Column::new("sagas", "sagas whose amount is in the sum").right().shows(|(_, money)| money.sagas.into()),
-    Column::new("unknown", "sagas excluded from the total because their amount is unknown").right()
-        .shows(|(_, money)| money.unknown.into()),
+    Column::new(
+        "amount",
+        "total for this currency, as an exact decimal string; null if no amount is known or the \
+         total exceeds 38 digits",
+    )
+    .right()
+    .shows(|(_, money)| {
+        money
+            .amount
+            .filter(|_| money.sagas > 0)
+            .map(|amount| amount.to_string())
+            .into()
+    }),
+    Column::new("sagas", "sagas whose amount is in the sum")
+        .right()
+        .shows(|(_, money)| money.sagas.into()),
+    Column::new(
+        "unknown",
+        "sagas excluded from the total because their amount is unknown",
+    )
+    .right()
+    .shows(|(_, money)| money.unknown.into()),
 ];
 
 const PERIODS: &[Field<PeriodRow>] = &figures!(

@@ -119,7 +119,10 @@ async fn load(
                 .store
                 .read(async |tx| {
                     let circumstances = streams::circumstances(tx).await?;
-                    Ok((sagas::messages::of(tx, messages, &saga, Items::FirstInTrouble).await?, circumstances))
+                    Ok((
+                        sagas::messages::of(tx, messages, &saga, Items::FirstInTrouble).await?,
+                        circumstances,
+                    ))
                 })
                 .await?;
             let is_running = definition.standing(&saga) == Standing::Running;
@@ -128,7 +131,8 @@ async fn load(
             notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
         }
         None => notes.push(format!(
-            "can't find the saga's messages because [saga.{}] has no `messages` setting; set messages = \"stream\", or a path such as \"metadata.sagaId\"",
+            "can't find the saga's messages because [saga.{}] has no `messages` setting; set \
+             messages = \"stream\", or a path such as \"metadata.sagaId\"",
             definition.name
         )),
     }
@@ -184,7 +188,8 @@ async fn load(
     ))
 }
 
-/// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps such rows.
+/// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps
+/// such rows.
 fn progress(saga: &Saga, items: &[Item]) -> Progress {
     let documented = Progress::of(&saga.more);
     let first = |state: &str| items.iter().find(|item| item.state == state);

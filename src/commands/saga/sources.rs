@@ -38,7 +38,8 @@ pub enum Source {
 }
 
 impl SagaFlags {
-    /// Returns the named kinds, or all kinds if none is named. Only configured kinds can be probed and repaired.
+    /// Returns the named kinds, or all kinds if none is named. Only configured kinds can be probed
+    /// and repaired.
     pub async fn definitions(
         &self,
         context: &mut Context<'_>,
@@ -58,7 +59,8 @@ impl SagaFlags {
                     profile.value
                 )),
                 None => error.hint(
-                    "add a [saga.NAME] section to the configuration file (see docs/sagas.md); sections with `profiles` need --profile",
+                    "add a [saga.NAME] section to the configuration file (see docs/sagas.md); \
+                     sections with `profiles` need --profile",
                 ),
             });
         }
@@ -84,7 +86,8 @@ impl SagaFlags {
         Ok(self.named(known))
     }
 
-    /// Like `definitions`, but in a fleet a missing kind is no error, because services have different sagas or none.
+    /// Like `definitions`, but in a fleet a missing kind is no error, because services have
+    /// different sagas or none.
     pub async fn definitions_in_fleet(
         &self,
         context: &mut Context<'_>,
@@ -156,10 +159,11 @@ pub fn note_odd(context: &mut Context<'_>, odd: u64) {
     }
 }
 
-/// Passes every saga to `take`, kind by kind, together with the server's time (or WHIZBANG_NOW, if that is set).
+/// Passes every saga to `take`, kind by kind, together with the server's time (or WHIZBANG_NOW, if
+/// that is set).
 ///
-/// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the first error is
-/// returned.
+/// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the
+/// first error is returned.
 pub async fn each(
     context: &mut Context<'_>,
     definitions: &[Definition],
@@ -233,7 +237,8 @@ pub struct SagaWithDefinition {
     pub saga: Saga,
 }
 
-/// Returns the matching sagas (in the order of the ids, then by kind), the unmatched ids, and a status as in [`each`].
+/// Returns the matching sagas (in the order of the ids, then by kind), the unmatched ids, and a
+/// status as in [`each`].
 pub async fn find(
     context: &mut Context<'_>,
     definitions: &[Definition],

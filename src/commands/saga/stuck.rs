@@ -186,7 +186,9 @@ impl Counts {
         }
         for (name, count) in &self.unknown_standing {
             notes.push(format!(
-                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, or return a `terminal` column from the query", counted(*count, "saga has", "sagas have")
+                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, or \
+                 return a `terminal` column from the query",
+                counted(*count, "saga has", "sagas have")
             ));
         }
         for ((test, name), count) in &self.unknown {
@@ -233,33 +235,66 @@ pub static KIND: Kind<StuckSaga> = Kind {
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
     columns: &[
-        Column::new("saga", "saga name: NAME in [saga.NAME], or a library saga's SagaName")
-            .shows(|row| row.kind.clone().into()),
-        Column::new("saga_id", "saga id").whole().shows(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
+        Column::new(
+            "saga",
+            "saga name: NAME in [saga.NAME], or a library saga's SagaName",
+        )
+        .shows(|row| row.kind.clone().into()),
+        Column::new("saga_id", "saga id")
+            .whole()
+            .shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("state", "its state, as named by the service")
+            .shows(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
-            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
+            "the tests it fails: age (past its deadline, or past the SLA without progress), \
+             progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
-        .wide().shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
-        Column::new("since", "when it became stuck").spare_last().shows(|row| row.judgement.since().into()),
-        Column::new("amount", "money at risk, as an exact decimal string").right().spare_last()
+        .wide()
+        .shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
+        Column::new("since", "when it became stuck")
+            .spare_last()
+            .shows(|row| row.judgement.since().into()),
+        Column::new("amount", "money at risk, as an exact decimal string")
+            .right()
+            .spare_last()
             .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
-        Column::new("currency", "the currency of the amount").spare()
+        Column::new("currency", "the currency of the amount")
+            .spare()
             .shows(|row| row.saga.currency.clone().into()),
-        Column::new("progress", "its progress, as returned by the query").spare()
+        Column::new("progress", "its progress, as returned by the query")
+            .spare()
             .shows(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it started").wide().shows(|row| row.saga.started_at.into()),
-        Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it must finish").ahead().wide().shows(|row| row.saga.deadline.into()),
-        Column::new("version", "the version that the next update must match").wide()
+        Column::new("started_at", "when it started")
+            .wide()
+            .shows(|row| row.saga.started_at.into()),
+        Column::new("updated_at", "when it last changed")
+            .spare()
+            .shows(|row| row.saga.updated_at.into()),
+        Column::new("deadline", "when it must finish")
+            .ahead()
+            .wide()
+            .shows(|row| row.saga.deadline.into()),
+        Column::new("version", "the version that the next update must match")
+            .wide()
             .shows(|row| row.saga.version.clone().into()),
-        Column::new("unknown", "the tests that could not run").wide()
+        Column::new("unknown", "the tests that could not run")
+            .wide()
             .shows(|row| test_names(row.judgement.unknown.iter().copied())),
-        Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
-        Column::new("why", "why it is stuck").whole()
-            .shows(|row| Cell::List(row.judgement.reasons.iter().map(|reason| reason.why.clone()).collect())),
-        Column::new("next", "recommended action (library sagas only)").whole().shows(|row| row.next.into()),
+        Column::new("odd", "values in its row that could not be read")
+            .shows(|row| odd_cell(&row.saga)),
+        Column::new("why", "why it is stuck").whole().shows(|row| {
+            Cell::List(
+                row.judgement
+                    .reasons
+                    .iter()
+                    .map(|reason| reason.why.clone())
+                    .collect(),
+            )
+        }),
+        Column::new("next", "recommended action (library sagas only)")
+            .whole()
+            .shows(|row| row.next.into()),
     ],
     id: "saga_id",
     shape: Shape::List,
@@ -269,9 +304,15 @@ pub static KIND: Kind<StuckSaga> = Kind {
         ("by_age", "sagas that fail the age test"),
         ("by_progress", "sagas that fail the progress test"),
         ("by_state", "sagas that fail the state test"),
-        ("slow", "sagas past their SLA that are still making progress, and so pass the age test"),
+        (
+            "slow",
+            "sagas past their SLA that are still making progress, and so pass the age test",
+        ),
         ("age_unknown", "sagas whose age could not be tested"),
-        ("progress_unknown", "sagas whose progress could not be tested"),
+        (
+            "progress_unknown",
+            "sagas whose progress could not be tested",
+        ),
         ("state_unknown", "sagas whose state could not be tested"),
         (
             "standing_unknown",

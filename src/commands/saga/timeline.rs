@@ -45,20 +45,35 @@ impl Entry {
 }
 
 pub(super) const COLUMNS: &[Field<Entry>] = &[
-    Column::new("at", "when it happened, or a future time if it is scheduled").shows(|entry| entry.at.into()),
+    Column::new(
+        "at",
+        "when it happened, or a future time if it is scheduled",
+    )
+    .shows(|entry| entry.at.into()),
     Column::new(
         "what",
-        "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, repair",
+        "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, \
+         repair",
     )
     .shows(|entry| entry.what.into()),
-    Column::new("message_id", "the message (event_work_id of a perspective event, event_id of an event)")
-        .shows(|entry| entry.message_id.into()),
+    Column::new(
+        "message_id",
+        "the message (event_work_id of a perspective event, event_id of an event)",
+    )
+    .shows(|entry| entry.message_id.into()),
     Column::new("dead_letter_id", "the dead letter, if the entry is one")
         .wide()
         .shows(|entry| entry.dead_letter_id.into()),
-    Column::new("detail", "details such as a state, a type or the first line of an error")
-        .whole()
-        .shows(|entry| (!entry.detail.is_empty()).then_some(entry.detail.as_str()).into()),
+    Column::new(
+        "detail",
+        "details such as a state, a type or the first line of an error",
+    )
+    .whole()
+    .shows(|entry| {
+        (!entry.detail.is_empty())
+            .then_some(entry.detail.as_str())
+            .into()
+    }),
 ];
 
 pub(super) const PROBLEMS: &[Field<Entry>] = &[
@@ -158,7 +173,8 @@ pub fn of_messages(
         .collect()
 }
 
-/// The command for a message that holds the saga up. A replay is suggested only while the saga waits for it.
+/// The command for a message that holds the saga up. A replay is suggested only while the saga
+/// waits for it.
 fn remedy(
     entry: &streams::Entry,
     circumstances: &Circumstances,

@@ -1,4 +1,5 @@
-//! `whizbang stream blocked`: all blocked streams, longest waiting first; with an ID, why that stream does not move.
+//! `whizbang stream blocked`: all blocked streams, longest waiting first; with an ID, why that
+//! stream does not move.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +54,8 @@ pub struct Blocked {
     /// Only streams with messages for this tenant
     #[arg(long, value_name = "NAME", conflicts_with_all = ["id", "oldest"])]
     tenant: Option<String>,
-    /// Only streams whose first waiting message has an error with this verdict (see `whizbang classify`)
+    /// Only streams whose first waiting message has an error with this verdict (see
+    /// `whizbang classify`)
     #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
     verdicts: Vec<Verdict>,
     /// Count the messages behind the first one, even if that is slow
@@ -374,40 +376,76 @@ impl listing::List for BlockedStreams {
 pub static KIND: Kind<InService<BlockedHead>> = Kind {
     name: "blocked-streams",
     version: 1,
-    doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one perspective. A row without a stream counts as its own queue",
+    doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
+          perspective. A row without a stream counts as its own queue",
     columns: &[
         InService::SERVICE,
         Column::new("stream_id", "stream id; null if the row has no stream")
             .shows(|head| head.stream_id.into()),
-        Column::new("table", "outbox, inbox or perspective").spare()
+        Column::new("table", "outbox, inbox or perspective")
+            .spare()
             .shows(|head| head.facts.row.table.name().into()),
-        Column::new("perspective_name", "perspective name, for projections").spare_last()
+        Column::new("perspective_name", "perspective name, for projections")
+            .spare_last()
             .shows(|head| head.facts.row.perspective_name.clone().into()),
         Column::new(
             "message_id",
-            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for a perspective event)",
+            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
+             a perspective event)",
         )
         .spare()
         .shows(|head| head.facts.row.message_id.into()),
-        Column::new("cause", "why the head isn't running; same values as in stream-diagnosis").whole()
-            .shows(|head| head.cause.name().into()),
-        Column::new("stalled", "whether the head is stuck until someone intervenes").spare()
-            .shows(|head| head.cause.stalls().into()),
-        Column::new("since", "when the head was created").spare().shows(|head| head.since.into()),
-        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead()
-            .shows(|head| head.cause.next_at().into()),
-        Column::new("attempts", "number of times the head has been claimed").right().spare()
+        Column::new(
+            "cause",
+            "why the head isn't running; same values as in stream-diagnosis",
+        )
+        .whole()
+        .shows(|head| head.cause.name().into()),
+        Column::new(
+            "stalled",
+            "whether the head is stuck until someone intervenes",
+        )
+        .spare()
+        .shows(|head| head.cause.stalls().into()),
+        Column::new("since", "when the head was created")
+            .spare()
+            .shows(|head| head.since.into()),
+        Column::new(
+            "next_at",
+            "when the next automatic action is due; infinity means never",
+        )
+        .ahead()
+        .shows(|head| head.cause.next_at().into()),
+        Column::new("attempts", "number of times the head has been claimed")
+            .right()
+            .spare()
             .shows(|head| head.facts.row.attempts.into()),
-        Column::new("followers", "number of rows behind the head; null if it blocks none or they weren't counted (see --count-followers)").right().spare_last()
-            .shows(|head| head.followers.into()),
-        Column::new("message_type", "message type of the head").wide()
+        Column::new(
+            "followers",
+            "number of rows behind the head; null if it blocks none or they weren't counted (see \
+             --count-followers)",
+        )
+        .right()
+        .spare_last()
+        .shows(|head| head.followers.into()),
+        Column::new("message_type", "message type of the head")
+            .wide()
             .shows(|head| head.facts.row.message_type.clone().into()),
-        Column::new("error", "first line of the head's last error").below()
+        Column::new("error", "first line of the head's last error")
+            .below()
             .shows(|head| head.facts.row.error.as_deref().map(first_line).into()),
-        Column::new("instance_id", "instance that holds the head's lease").wide()
+        Column::new("instance_id", "instance that holds the head's lease")
+            .wide()
             .shows(|head| head.facts.row.instance_id.into()),
-        Column::new("operation_id", "whizbang operation that parked the head").wide()
-            .shows(|head| head.facts.parked_by.as_ref().map(|by| by.operation_id).into()),
+        Column::new("operation_id", "whizbang operation that parked the head")
+            .wide()
+            .shows(|head| {
+                head.facts
+                    .parked_by
+                    .as_ref()
+                    .map(|by| by.operation_id)
+                    .into()
+            }),
         VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
         RULE.shows(|head| rule_cell(head.judgement.as_ref())),
     ],
@@ -430,11 +468,13 @@ pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> +
 pub const SURVEY_FIELDS: &[(&str, &str)] = &[
     (
         "stalled",
-        "number of stuck heads that need attention (one per stream, table and perspective), including those not shown",
+        "number of stuck heads that need attention (one per stream, table and perspective), \
+         including those not shown",
     ),
     (
         "by_themselves",
-        "number of heads that will resume automatically at a scheduled time, or when a lease expires or a cursor is released",
+        "number of heads that will resume automatically at a scheduled time, or when a lease \
+         expires or a cursor is released",
     ),
     (
         "blocked",

@@ -1,4 +1,5 @@
-//! `whizbang stream blocked ID`: the head of a stream, why it does not move, what waits behind it, what would help.
+//! `whizbang stream blocked ID`: the head of a stream, why it does not move, what waits behind it,
+//! what would help.
 
 use std::borrow::Borrow;
 use std::time::Duration;
@@ -151,7 +152,8 @@ pub async fn run(
     Ok(status)
 }
 
-/// Examines the stream in one service. `judging` filters by verdict, and `judges` says whether verdicts are needed.
+/// Examines the stream in one service. `judging` filters by verdict, and `judges` says whether
+/// verdicts are needed.
 async fn examine(
     tx: &mut ReadTx<'_>,
     id: Uuid,
@@ -193,7 +195,8 @@ async fn examine(
 
 /// Lines that explain why a stream's messages wait in this table and the best way to free them.
 ///
-/// Empty if nothing is in the way. A message named by its own id is explained even if it holds up no other.
+/// Empty if nothing is in the way. A message named by its own id is explained even if it holds up
+/// no other.
 pub async fn advice(
     tx: &mut ReadTx<'_>,
     id: Uuid,
@@ -259,7 +262,8 @@ struct StreamDiagnosis {
     problems: Vec<String>,
 }
 
-/// Judges the error of each lane's subject row, and drops the lanes whose verdict the filter excludes.
+/// Judges the error of each lane's subject row, and drops the lanes whose verdict the filter
+/// excludes.
 async fn judged(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
@@ -313,7 +317,8 @@ fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
     Some(format!("this id is {what}, {stream}"))
 }
 
-/// The remedies worth showing. If the message neither fails nor blocks others, only those that make it run sooner.
+/// The remedies worth showing. If the message neither fails nor blocks others, only those that make
+/// it run sooner.
 fn useful(lane: &Diagnosed) -> Vec<&Remedy> {
     let fails = lane
         .subject
@@ -474,7 +479,8 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
     doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
     columns: &[
         InService::SERVICE,
-        Column::new("verdict", "status, in one sentence").headline()
+        Column::new("verdict", "status, in one sentence")
+            .headline()
             .shows(|lane| lane.diagnosis.verdict.clone().into()),
         Column::new("why", "why the row isn't running, in one sentence")
             .shows(|lane| lane.diagnosis.why.clone().into()),
@@ -489,79 +495,159 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
             .shows(|lane| lane.diagnosis.lane.table.name().into()),
         Column::new("perspective_name", "perspective name, for projections")
             .shows(|lane| lane.diagnosis.lane.perspective.clone().into()),
-        Column::new("state", "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown")
-            .ids_of(&["blocked", "stalled"])
-            .shows(|lane| lane.diagnosis.standing.name().into()),
+        Column::new(
+            "state",
+            "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown",
+        )
+        .ids_of(&["blocked", "stalled"])
+        .shows(|lane| lane.diagnosis.standing.name().into()),
         Column::new(
             "cause",
-            "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, dead-lease-not-reclaimed, \
-             dead-lease-instance-alive, unclaimed-no-instance, unclaimed-owned-by-another, unclaimed, instance-stopped, \
-             instance-not-claiming, partition-map-invalid, never-event-body-missing, \
-             partition-without-owner, partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
-             never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, not-blocked or unknown",
+            "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, \
+             dead-lease-not-reclaimed, dead-lease-instance-alive, unclaimed-no-instance, \
+             unclaimed-owned-by-another, unclaimed, instance-stopped, instance-not-claiming, \
+             partition-map-invalid, never-event-body-missing, partition-without-owner, \
+             partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, \
+             never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
+             never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, \
+             not-blocked or unknown",
         )
         .shows(|lane| lane.cause().map(Cause::name).into()),
-        Column::new("stalled", "whether the row is stuck until someone intervenes")
-            .shows(|lane| lane.cause().map(Cause::stalls).into()),
+        Column::new(
+            "stalled",
+            "whether the row is stuck until someone intervenes",
+        )
+        .shows(|lane| lane.cause().map(Cause::stalls).into()),
         Column::new(
             "message_id",
-            "the head (the earliest blocking row) or, if none is blocking, the row that the state describes",
+            "the head (the earliest blocking row) or, if none is blocking, the row that the state \
+             describes",
         )
         .shows(|lane| lane.subject().map(|row| row.message_id).into()),
-        Column::new("message_type", "message type")
-            .shows(|lane| lane.subject().and_then(|row| row.message_type.clone()).into()),
-        Column::new("destination", "destination of an outbox row, or handler of an inbox row")
-            .shows(|lane| lane.subject().and_then(|row| row.destination.as_deref().or(row.handler_name.as_deref())).into()),
+        Column::new("message_type", "message type").shows(|lane| {
+            lane.subject()
+                .and_then(|row| row.message_type.clone())
+                .into()
+        }),
+        Column::new(
+            "destination",
+            "destination of an outbox row, or handler of an inbox row",
+        )
+        .shows(|lane| {
+            lane.subject()
+                .and_then(|row| row.destination.as_deref().or(row.handler_name.as_deref()))
+                .into()
+        }),
         Column::new("since", "when it was created")
             .shows(|lane| lane.subject().map(|row| row.created_at).into()),
-        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead()
-            .shows(|lane| lane.cause().and_then(Cause::next_at).into()),
-        Column::new("attempts", "number of times it has been claimed").shows(|lane| lane.subject().map(|row| row.attempts).into()),
-        Column::new("failures", "number of reported failures, for projections that count them")
-            .shows(|lane| lane.subject().and_then(|row| row.failures).into()),
-        Column::new("failure_reason", "reason for the last failure")
-            .shows(|lane| lane.subject().and_then(|row| row.failure_reason).map(|reason| reason.to_string()).into()),
+        Column::new(
+            "next_at",
+            "when the next automatic action is due; infinity means never",
+        )
+        .ahead()
+        .shows(|lane| lane.cause().and_then(Cause::next_at).into()),
+        Column::new("attempts", "number of times it has been claimed")
+            .shows(|lane| lane.subject().map(|row| row.attempts).into()),
+        Column::new(
+            "failures",
+            "number of reported failures, for projections that count them",
+        )
+        .shows(|lane| lane.subject().and_then(|row| row.failures).into()),
+        Column::new("failure_reason", "reason for the last failure").shows(|lane| {
+            lane.subject()
+                .and_then(|row| row.failure_reason)
+                .map(|reason| reason.to_string())
+                .into()
+        }),
         Column::new("error", "first line of its last error").shows(|lane| lane.error().into()),
         Column::new("instance_id", "instance that holds the lease")
             .shows(|lane| lane.subject().and_then(|row| row.instance_id).into()),
         Column::new("leased_at", "when it was claimed, for projections")
             .shows(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
-        Column::new("lease_expiry", "when the lease expires").ahead()
+        Column::new("lease_expiry", "when the lease expires")
+            .ahead()
             .shows(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
-        Column::new("scheduled_for", "earliest time it can run; infinity if parked").ahead()
-            .shows(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
-        Column::new("owner_instance_id", "instance that owns the stream")
-            .shows(|lane| lane.facts().and_then(|facts| facts.owner.as_ref()).map(|owner| owner.instance_id).into()),
+        Column::new(
+            "scheduled_for",
+            "earliest time it can run; infinity if parked",
+        )
+        .ahead()
+        .shows(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
+        Column::new("owner_instance_id", "instance that owns the stream").shows(|lane| {
+            lane.facts()
+                .and_then(|facts| facts.owner.as_ref())
+                .map(|owner| owner.instance_id)
+                .into()
+        }),
         Column::new("event_id", "event id, for projections")
             .shows(|lane| lane.subject().and_then(|row| row.event_id).into()),
-        Column::new("operation_id", "whizbang operation that parked it")
-            .shows(|lane| lane.facts().and_then(|facts| facts.parked_by.as_ref()).map(|by| by.operation_id).into()),
-        Column::new("at_most_once", "schedule id, if the message is an at-most-once occurrence")
-            .shows(|lane| lane.subject().and_then(|row| row.at_most_once.clone()).into()),
-        Column::new("schedule_key", "schedule key")
-            .shows(|lane| lane.occurrence().and_then(|run| run.schedule_key.clone()).into()),
+        Column::new("operation_id", "whizbang operation that parked it").shows(|lane| {
+            lane.facts()
+                .and_then(|facts| facts.parked_by.as_ref())
+                .map(|by| by.operation_id)
+                .into()
+        }),
+        Column::new(
+            "at_most_once",
+            "schedule id, if the message is an at-most-once occurrence",
+        )
+        .shows(|lane| {
+            lane.subject()
+                .and_then(|row| row.at_most_once.clone())
+                .into()
+        }),
+        Column::new("schedule_key", "schedule key").shows(|lane| {
+            lane.occurrence()
+                .and_then(|run| run.schedule_key.clone())
+                .into()
+        }),
         Column::new("fired_at", "when the occurrence fired")
             .shows(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
-        Column::new("next_fire_at", "when the schedule fires next").ahead()
+        Column::new("next_fire_at", "when the schedule fires next")
+            .ahead()
             .shows(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
-        Column::new("run_error", "error from the failed run")
-            .shows(|lane| lane.occurrence().and_then(|run| run.run_error.as_deref()).map(first_line).into()),
-        Column::new("later_occurrences", "number of later occurrences of the schedule waiting in the stream")
-            .shows(|lane| lane.occurrence().and_then(|run| run.later_occurrences).into()),
+        Column::new("run_error", "error from the failed run").shows(|lane| {
+            lane.occurrence()
+                .and_then(|run| run.run_error.as_deref())
+                .map(first_line)
+                .into()
+        }),
+        Column::new(
+            "later_occurrences",
+            "number of later occurrences of the schedule waiting in the stream",
+        )
+        .shows(|lane| {
+            lane.occurrence()
+                .and_then(|run| run.later_occurrences)
+                .into()
+        }),
         Column::new("columns", "raw columns of the row, if the cause is unknown")
             .shows(|lane| lane.unexplained_columns().into()),
         Column::new("waiting", "number of unprocessed rows; null if not counted")
             .shows(|lane| lane.diagnosis.counts.waiting.into()),
-        Column::new("blockers", "number of blocking rows, including the head")
-            .shows(|lane| lane.diagnosis.blocks.then_some(lane.diagnosis.counts.blockers).into()),
+        Column::new("blockers", "number of blocking rows, including the head").shows(|lane| {
+            lane.diagnosis
+                .blocks
+                .then_some(lane.diagnosis.counts.blockers)
+                .into()
+        }),
         Column::new("followers", "number of rows behind the head")
             .shows(|lane| lane.followers().map(|(count, _)| count).into()),
-        Column::new("followers_exact", "whether that number is exact rather than a lower bound")
-            .shows(|lane| lane.followers().map(|(_, exact)| exact).into()),
-        Column::new("oldest_follower_at", "when the oldest row behind the head was created")
-            .shows(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
-        Column::new("notes", "additional notes")
-            .shows(|lane| Some(lane.diagnosis.notes.clone()).filter(|notes| !notes.is_empty()).into()),
+        Column::new(
+            "followers_exact",
+            "whether that number is exact rather than a lower bound",
+        )
+        .shows(|lane| lane.followers().map(|(_, exact)| exact).into()),
+        Column::new(
+            "oldest_follower_at",
+            "when the oldest row behind the head was created",
+        )
+        .shows(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
+        Column::new("notes", "additional notes").shows(|lane| {
+            Some(lane.diagnosis.notes.clone())
+                .filter(|notes| !notes.is_empty())
+                .into()
+        }),
         Column::nested(
             "further_blockers",
             "the first 20 other blocking rows behind the head",
@@ -576,13 +662,23 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
         )
         .needs(Lookup::Verdict)
         .shows(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
-        Column::nested("what_you_can_do", "remedies that would have an effect", &CHOICES).drawn().needs(Lookup::Verdict)
-            .shows(|lane| rows_or_null(CHOICES, choices(&useful(&lane.diagnosis)))),
-        Column::nested("commands", "commands that apply the remedies", &COMMANDS).drawn().wide().needs(Lookup::Verdict)
+        Column::nested(
+            "what_you_can_do",
+            "remedies that would have an effect",
+            &CHOICES,
+        )
+        .drawn()
+        .needs(Lookup::Verdict)
+        .shows(|lane| rows_or_null(CHOICES, choices(&useful(&lane.diagnosis)))),
+        Column::nested("commands", "commands that apply the remedies", &COMMANDS)
+            .drawn()
+            .wide()
+            .needs(Lookup::Verdict)
             .shows(|lane| rows_or_null(COMMANDS, lane.commands())),
         Column::new(
             "error_verdict",
-            "recommended action for its error (see `classify`): retry, compensate, quarantine, probe or page; null if nothing has failed",
+            "recommended action for its error (see `classify`): retry, compensate, quarantine, \
+             probe or page; null if nothing has failed",
         )
         .labelled("Error advice")
         .needs(Lookup::Verdict)
@@ -594,7 +690,13 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
     id: "message_id",
     shape: Shape::Report(&BRIEF),
     summary: &[
-        ("dead_letters", "number of unrecovered dead letters in the stream"),
-        ("not_searched", "searches that didn't finish before the timeout"),
+        (
+            "dead_letters",
+            "number of unrecovered dead letters in the stream",
+        ),
+        (
+            "not_searched",
+            "searches that didn't finish before the timeout",
+        ),
     ],
 };

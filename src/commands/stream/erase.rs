@@ -1,4 +1,5 @@
-//! `whizbang stream erase`: deletes the dead letters and saved rows of streams that the service has purged.
+//! `whizbang stream erase`: deletes the dead letters and saved rows of streams that the service has
+//! purged.
 
 use clap::Args;
 use serde_json::json;

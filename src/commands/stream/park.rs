@@ -54,7 +54,8 @@ impl Park {
         );
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
-            "Parked messages block the stream's later messages. In the inbox, only events that aren't stored yet do.",
+            "Parked messages block the stream's later messages. In the inbox, only events that \
+             aren't stored yet do.",
         );
         context.next_step("to let them run again", &command!("stream unpark {stream}"));
         Ok(conclusion)
@@ -66,7 +67,8 @@ pub(super) async fn stream_of(context: &mut Context<'_>, id: Uuid) -> Result<Uui
     let resolved = context.store.read(async |tx| resolve(tx, id).await).await?;
     Ok(match resolved.subject(id) {
         Subject::Stream(stream) => stream,
-        // A message without a stream has no stream to park, so its id is passed on and matches no rows.
+        // A message without a stream has no stream to park, so its id is passed on and matches no
+        // rows.
         Subject::Message(_) => id,
     })
 }

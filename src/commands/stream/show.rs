@@ -33,8 +33,8 @@ pub struct Show {
     /// The stream, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present_any = ["conditions", "tenant"])]
     id: Option<Uuid>,
-    /// Only messages with this value in their metadata, scope or body, such as `payload.orderNumber=4711`;
-    /// without ID, show each matching stream in full
+    /// Only messages with this value in their metadata, scope or body, such as
+    /// `payload.orderNumber=4711`; without ID, show each matching stream in full
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
     /// Only this tenant's messages; without ID, show each matching stream in full
@@ -120,7 +120,8 @@ impl StreamRows {
 /// The note that `--where` matched more messages than were followed.
 pub(super) fn cut_note(most: i64) -> String {
     format!(
-        "more than {most} messages have this value; only the first {most} were checked, so some streams may be missing"
+        "more than {most} messages have this value; only the first {most} were checked, so some \
+         streams may be missing"
     )
 }
 
@@ -151,7 +152,8 @@ impl Position for EntryKey {
     }
 }
 
-/// Returns an entry's state, when something next happens to it by itself, and whether it blocks others.
+/// Returns an entry's state, when something next happens to it by itself, and whether it blocks
+/// others.
 pub(in crate::commands) fn explained(
     entry: &Entry,
     around: &Circumstances,
@@ -325,11 +327,32 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
     doc: "One of a stream's messages or dead letters, in order",
     columns: &[
         InService::SERVICE,
-        Column::new("stream_id", "stream id").wide().shows(|row| row.entry.key.stream_id.into()),
-        Column::new("table", "outbox, inbox, perspective, or broker (for a dead letter from the broker)").spare()
-            .shows(|row| row.either(|work| work.table.name().to_owned(), |letter| table_name(&letter.source_table)).into()),
-        Column::new("perspective_name", "perspective name, for projections").type_name().spare()
-            .shows(|row| row.either(|work| &work.perspective_name, |letter| &letter.perspective_name).cloned().into()),
+        Column::new("stream_id", "stream id")
+            .wide()
+            .shows(|row| row.entry.key.stream_id.into()),
+        Column::new(
+            "table",
+            "outbox, inbox, perspective, or broker (for a dead letter from the broker)",
+        )
+        .spare()
+        .shows(|row| {
+            row.either(
+                |work| work.table.name().to_owned(),
+                |letter| table_name(&letter.source_table),
+            )
+            .into()
+        }),
+        Column::new("perspective_name", "perspective name, for projections")
+            .type_name()
+            .spare()
+            .shows(|row| {
+                row.either(
+                    |work| &work.perspective_name,
+                    |letter| &letter.perspective_name,
+                )
+                .cloned()
+                .into()
+            }),
         Column::new(
             "position",
             "position among the waiting messages, starting at 1; null if the message isn't waiting",
@@ -339,33 +362,76 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
         .shows(|row| row.work().and(row.entry.position).into()),
         Column::new(
             "state",
-            "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by its stream), a cause from stream-diagnosis, or dead-letter- followed by its status",
+            "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by \
+             its stream), a cause from stream-diagnosis, or dead-letter- followed by its status",
         )
         .shows(|row| row.state_cell()),
-        Column::new("blocks", "whether it blocks later messages").wide()
+        Column::new("blocks", "whether it blocks later messages")
+            .wide()
             .shows(|row| row.content().map(|_| row.blocks).into()),
-        Column::new("message_id", "message id (event_work_id for a perspective event)")
-            .shows(|row| row.either(|work| work.message_id, |letter| letter.source_id).into()),
-        Column::new("dead_letter_id", "dead letter id, if it is a dead letter").spare()
-            .shows(|row| row.either(|_| None, |letter| Some(letter.dead_letter_id)).into()),
-        Column::new("message_type", "message type").type_name().spare_last()
-            .shows(|row| row.either(|work| work.message_type.clone(), |letter| Some(letter.message_type.clone())).into()),
-        Column::new("attempts", "number of attempts").right().spare()
-            .shows(|row| row.either(|work| work.attempts, |letter| letter.attempts).into()),
-        Column::new("at", "when the message was stored or dead-lettered").spare()
-            .shows(|row| row.either(|work| work.created_at, |letter| letter.dead_lettered_at).into()),
-        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead().spare()
-            .shows(|row| row.next_at.into()),
-        Column::new("error", "first line of the last error").below().shows(|row| row.error().into()),
-        Column::new("instance_id", "instance that holds the lease").wide()
+        Column::new(
+            "message_id",
+            "message id (event_work_id for a perspective event)",
+        )
+        .shows(|row| {
+            row.either(|work| work.message_id, |letter| letter.source_id)
+                .into()
+        }),
+        Column::new("dead_letter_id", "dead letter id, if it is a dead letter")
+            .spare()
+            .shows(|row| {
+                row.either(|_| None, |letter| Some(letter.dead_letter_id))
+                    .into()
+            }),
+        Column::new("message_type", "message type")
+            .type_name()
+            .spare_last()
+            .shows(|row| {
+                row.either(
+                    |work| work.message_type.clone(),
+                    |letter| Some(letter.message_type.clone()),
+                )
+                .into()
+            }),
+        Column::new("attempts", "number of attempts")
+            .right()
+            .spare()
+            .shows(|row| {
+                row.either(|work| work.attempts, |letter| letter.attempts)
+                    .into()
+            }),
+        Column::new("at", "when the message was stored or dead-lettered")
+            .spare()
+            .shows(|row| {
+                row.either(|work| work.created_at, |letter| letter.dead_lettered_at)
+                    .into()
+            }),
+        Column::new(
+            "next_at",
+            "when the next automatic action is due; infinity means never",
+        )
+        .ahead()
+        .spare()
+        .shows(|row| row.next_at.into()),
+        Column::new("error", "first line of the last error")
+            .below()
+            .shows(|row| row.error().into()),
+        Column::new("instance_id", "instance that holds the lease")
+            .wide()
             .shows(|row| row.work().and_then(|work| work.instance_id).into()),
-        Column::new("lease_expiry", "when the lease expires").ahead().wide()
+        Column::new("lease_expiry", "when the lease expires")
+            .ahead()
+            .wide()
             .shows(|row| row.work().and_then(|work| work.lease_expiry).into()),
-        Column::new("scheduled_for", "earliest time it can run").ahead().wide()
+        Column::new("scheduled_for", "earliest time it can run")
+            .ahead()
+            .wide()
             .shows(|row| row.work().and_then(|work| work.scheduled_for).into()),
-        Column::new("event_id", "event id, for projections").wide()
+        Column::new("event_id", "event id, for projections")
+            .wide()
             .shows(|row| row.work().and_then(|work| work.event_id).into()),
-        Column::new("processed_at", "when it finished").wide()
+        Column::new("processed_at", "when it finished")
+            .wide()
             .shows(|row| row.work().and_then(|work| work.processed_at).into()),
     ],
     id: "message_id",

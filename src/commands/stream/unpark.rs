@@ -1,4 +1,5 @@
-//! `whizbang stream unpark`: restores the schedules of the rows that `stream park` parked, as one operation.
+//! `whizbang stream unpark`: restores the schedules of the rows that `stream park` parked, as one
+//! operation.
 
 use clap::Args;
 use serde_json::json;

@@ -33,7 +33,8 @@ impl Pace {
         self.busy = took;
     }
 
-    /// Accounts for another read. It stretches the interval, so that the load stays that of the samples alone.
+    /// Accounts for another read. It stretches the interval, so that the load stays that of the
+    /// samples alone.
     pub fn spent(&mut self, took: Duration) {
         self.busy += took;
     }

@@ -79,7 +79,8 @@ impl Watch {
         let mut warned = false;
         loop {
             let (sample, pace) = match self.fetch(context).await {
-                // An endless run outlasts a restart of the server, but a wrong address fails at once.
+                // An endless run outlasts a restart of the server, but a wrong address fails at
+                // once.
                 Err(error)
                     if error.status() == ExitStatus::Unavailable
                         && self.samples.is_none()
@@ -99,8 +100,8 @@ impl Watch {
             line.finish(None, &sample::summary(1))
                 .map_err(output_failure)?;
             before = Some(sample);
-            // The warning about partial counts is normally printed when the command ends, which an endless run never
-            // does.
+            // The warning about partial counts is normally printed when the command ends, which an
+            // endless run never does.
             warned = warned || (self.samples.is_none() && depth::warn(context));
             count += 1;
             if self.samples.is_some_and(|samples| count >= samples) {

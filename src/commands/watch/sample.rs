@@ -1,4 +1,5 @@
-//! One sample: the results of the checks, the throughput since the previous sample, and the open operations.
+//! One sample: the results of the checks, the throughput since the previous sample, and the open
+//! operations.
 
 use serde_json::json;
 
@@ -72,7 +73,8 @@ impl Sample {
         }
     }
 
-    /// A table's flow since the previous sample. `None` for the first sample, or if the counters were reset in between.
+    /// A table's flow since the previous sample. `None` for the first sample, or if the counters
+    /// were reset in between.
     fn flow(&self, table: &str) -> Option<Flow> {
         let of = |counters: &[Counter]| {
             counters
@@ -248,48 +250,84 @@ pub static KIND: Kind<Sample> = Kind {
     version: 1,
     doc: "One service at one moment",
     columns: &[
-        Column::new("service", "schema of the service").shows(|sample| sample.vitals.service.clone().into()),
+        Column::new("service", "schema of the service")
+            .shows(|sample| sample.vitals.service.clone().into()),
         Column::new("at", "when the sample was taken, by the server's clock")
             .shows(|sample| sample.vitals.now.into()),
-        Column::new("since", "when the previous sample was taken; null for the first sample")
-            .shows(|sample| sample.since.into()),
+        Column::new(
+            "since",
+            "when the previous sample was taken; null for the first sample",
+        )
+        .shows(|sample| sample.since.into()),
         Column::nested(
             "needs",
             "problems that need attention, most urgent first, followed by checks with no result",
             &needs::COLUMNS,
         )
         .shows(|sample| needs::rows(&sample.vitals.findings).into()),
-        Column::nested("tables", "the work tables; null if they could not be read", &TABLES)
-            .shows(|sample| sample.tables().into()),
+        Column::nested(
+            "tables",
+            "the work tables; null if they could not be read",
+            &TABLES,
+        )
+        .shows(|sample| sample.tables().into()),
         Column::new(
             "died",
-            "dead letters added since the previous sample, from the server's statistics; null if unknown",
+            "dead letters added since the previous sample, from the server's statistics; null if \
+             unknown",
         )
         .shows(|sample| sample.died().into()),
         Column::nested(
             "reasons",
-            "dead letters by reason, most frequent first; null if the service doesn't keep dead letters",
+            "dead letters by reason, most frequent first; null if the service doesn't keep dead \
+             letters",
             &REASONS,
         )
         .shows(|sample| sample.reasons().into()),
         Column::new("blocked_streams", "stream heads that block later rows")
             .shows(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
-        Column::new("stalled_streams", "stream heads that are stuck until someone intervenes")
-            .shows(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
-        Column::new("partial", "whether the stream scan was incomplete, so there may be more")
-            .shows(|sample| sample.vitals.survey().is_none_or(|survey| survey.partial).into()),
-        Column::nested("worst_streams", "the ten blocked or stalled streams with the oldest heads", &STREAMS)
-            .shows(|sample| Rows::of(STREAMS, sample.vitals.diagnosed_lanes()).into()),
+        Column::new(
+            "stalled_streams",
+            "stream heads that are stuck until someone intervenes",
+        )
+        .shows(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
+        Column::new(
+            "partial",
+            "whether the stream scan was incomplete, so there may be more",
+        )
+        .shows(|sample| {
+            sample
+                .vitals
+                .survey()
+                .is_none_or(|survey| survey.partial)
+                .into()
+        }),
+        Column::nested(
+            "worst_streams",
+            "the ten blocked or stalled streams with the oldest heads",
+            &STREAMS,
+        )
+        .shows(|sample| Rows::of(STREAMS, sample.vitals.diagnosed_lanes()).into()),
         Column::new("instances_live", "live instances")
             .shows(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
-        Column::new("instances_gone", "registered instances that are no longer live")
-            .shows(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
+        Column::new(
+            "instances_gone",
+            "registered instances that are no longer live",
+        )
+        .shows(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
         Column::nested(
             "operations",
-            "the ten latest planned or running operations; null if the role can't read the audit log",
+            "the ten latest planned or running operations; null if the role can't read the audit \
+             log",
             &OPERATIONS,
         )
-        .shows(|sample| sample.operations.as_ref().map(|open| Rows::of(OPERATIONS, open)).into()),
+        .shows(|sample| {
+            sample
+                .operations
+                .as_ref()
+                .map(|open| Rows::of(OPERATIONS, open))
+                .into()
+        }),
     ],
     id: "service",
     shape: Shape::Record,

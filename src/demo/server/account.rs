@@ -1,4 +1,5 @@
-//! The OS user that the server runs as. PostgreSQL refuses to run as root, so root switches to another user.
+//! The OS user that the server runs as. PostgreSQL refuses to run as root, so root switches to
+//! another user.
 
 use std::fs;
 use std::io;
@@ -44,8 +45,8 @@ impl Account {
         }
     }
 
-    /// Creates a private folder for this user. Fails if someone else owns it, because they could plant their own server
-    /// there.
+    /// Creates a private folder for this user. Fails if someone else owns it, because they could
+    /// plant their own server there.
     pub fn own_folder(&self, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(folder)?;
         let owner = fs::symlink_metadata(folder)?;

@@ -31,8 +31,8 @@ impl Binaries {
         })
     }
 
-    /// Searches `PATH` first, and then the usual package folders, newest version first. If `WHIZBANG_PG_BIN` is set,
-    /// the programs must be there.
+    /// Searches `PATH` first, and then the usual package folders, newest version first. If
+    /// `WHIZBANG_PG_BIN` is set, the programs must be there.
     pub fn look() -> Result<Option<Self>> {
         let Some(folder) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
             let path = env::var_os("PATH").unwrap_or_default();

@@ -1,4 +1,5 @@
-//! Runs `initdb` and starts `postgres`. This module deals with folders and processes, and never connects to a database.
+//! Runs `initdb` and starts `postgres`. This module deals with folders and processes, and never
+//! connects to a database.
 
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, TcpListener};
@@ -19,7 +20,8 @@ const START_LIMIT: Duration = Duration::from_secs(60);
 /// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;
 
-/// Runs `initdb` in a temporary folder and renames it, so that an interruption leaves no partial cluster.
+/// Runs `initdb` in a temporary folder and renames it, so that an interruption leaves no partial
+/// cluster.
 pub(super) fn initialise(
     binaries: &Binaries,
     account: Account,

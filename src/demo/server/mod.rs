@@ -42,7 +42,8 @@ pub enum Listen {
 
 #[derive(Clone, Debug)]
 pub struct ServerSpec {
-    /// The folder for the data, log, socket and password. It is created with mode 0700 if it is missing.
+    /// The folder for the data, log, socket and password. It is created with mode 0700 if it is
+    /// missing.
     pub folder: PathBuf,
     pub listen: Listen,
     /// Server settings, as `-c name=value`.
@@ -77,11 +78,13 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts the server in `spec.folder`, and waits up to 60 s until it accepts connections. A new folder gets
-    /// `initdb` first. The server has its own process group, so Ctrl-C does not reach it.
+    /// Starts the server in `spec.folder`, and waits up to 60 s until it accepts connections. A new
+    /// folder gets `initdb` first. The server has its own process group, so Ctrl-C does not reach
+    /// it.
     ///
-    /// Fails with [`ExitStatus::Unavailable`] if the server programs are missing or the server does not start, with
-    /// [`ExitStatus::Conflict`] if it already runs, and with [`ExitStatus::Failed`] if the folder cannot be used.
+    /// Fails with [`ExitStatus::Unavailable`] if the server programs are missing or the server does
+    /// not start, with [`ExitStatus::Conflict`] if it already runs, and with [`ExitStatus::Failed`]
+    /// if the folder cannot be used.
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
         let account = Account::for_server()?;
@@ -96,7 +99,8 @@ impl Server {
                 ),
             )
             .hint(
-                "choose a directory that other users can access, such as one under the temporary directory",
+                "choose a directory that other users can access, such as one under the temporary \
+                 directory",
             ));
         }
         account
@@ -151,7 +155,8 @@ impl Server {
         }
     }
 
-    /// Tries a fast shutdown, then an immediate one after `patience`. Fails if the server belongs to another user.
+    /// Tries a fast shutdown, then an immediate one after `patience`. Fails if the server belongs
+    /// to another user.
     pub fn stop(&mut self, patience: Duration) -> Result<()> {
         for (signal, limit) in [
             (Signal::SIGINT, patience),
@@ -205,8 +210,8 @@ impl Server {
         log_file(&self.folder)
     }
 
-    /// The superuser's URL for the Unix socket. The host is a query parameter, because only that way of giving a socket
-    /// folder works in every client.
+    /// The superuser's URL for the Unix socket. The host is a query parameter, because only that
+    /// way of giving a socket folder works in every client.
     pub fn url(&self, database: &str) -> String {
         self.url_as(SUPERUSER, database)
     }
@@ -236,7 +241,8 @@ impl Server {
         self.password.as_deref()
     }
 
-    /// Prefers the `psql` next to the server's programs, which avoids Debian's slower wrapper. Falls back to `PATH`.
+    /// Prefers the `psql` next to the server's programs, which avoids Debian's slower wrapper.
+    /// Falls back to `PATH`.
     pub fn psql(&self) -> PathBuf {
         Some(self.binaries.program("psql"))
             .filter(|path| path.is_file())
@@ -280,7 +286,8 @@ pub fn status(folder: &Path) -> Status {
     }
 }
 
-/// Whether a server listens on the socket. A pid alone may have been given to another process after a crash.
+/// Whether a server listens on the socket. A pid alone may have been given to another process after
+/// a crash.
 fn is_listening(file: PidFile) -> bool {
     UnixStream::connect(file.socket_dir.join(format!(".s.PGSQL.{}", file.port))).is_ok()
 }
@@ -292,7 +299,8 @@ fn lock(folder: &Path) -> std::io::Result<File> {
     Ok(file)
 }
 
-/// The folder itself, or one under the temporary folder when the path is too long for a socket address.
+/// The folder itself, or one under the temporary folder when the path is too long for a socket
+/// address.
 fn socket_dir(folder: &Path) -> PathBuf {
     if folder.as_os_str().len() + "/.s.PGSQL.65535".len() < SOCKET_PATH_LIMIT {
         return folder.to_path_buf();

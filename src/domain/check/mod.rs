@@ -1,5 +1,5 @@
-//! Checks for monitoring systems: states, ranges, measurements and performance data as in the Monitoring Plugins
-//! guidelines, and acknowledgements.
+//! Checks for monitoring systems: states, ranges, measurements and performance data as in the
+//! Monitoring Plugins guidelines, and acknowledgements.
 
 mod acknowledged;
 mod perfdata;
@@ -13,7 +13,8 @@ pub use range::Range;
 
 /// The state of a check, in ascending order of severity. The most severe of several wins.
 ///
-/// UNKNOWN outranks WARNING because it may hide something critical. CRITICAL outranks both because it is certain.
+/// UNKNOWN outranks WARNING because it may hide something critical. CRITICAL outranks both because
+/// it is certain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum State {

@@ -19,7 +19,8 @@ pub enum Cause {
     /// The row waits for a back-off or for a schedule that somebody set.
     RetryScheduled(Instant),
     Parked,
-    /// An at-most-once occurrence of this schedule, parked by the service when it failed (facts §3.2).
+    /// An at-most-once occurrence of this schedule, parked by the service when it failed
+    /// (facts §3.2).
     AtMostOnce(String),
     /// A live instance is working on the row.
     LiveLease {
@@ -29,13 +30,15 @@ pub enum Cause {
     DeadLease(DeadLease),
     /// The row is claimable, but nobody claims it.
     Unclaimed(Unclaimed),
-    /// The stream's owner stopped recently. The service will remove that instance, which frees the stream.
+    /// The stream's owner stopped recently. The service will remove that instance, which frees the
+    /// stream.
     InstanceStopped {
         instance_id: Uuid,
         /// The latest time at which the stream is freed.
         freed_by: Instant,
     },
-    /// The event has no commit sequence yet, so the service publishes neither this row nor its followers.
+    /// The event has no commit sequence yet, so the service publishes neither this row nor its
+    /// followers.
     AwaitsSequence {
         /// The latest time at which the wait ends.
         until: Instant,
@@ -44,7 +47,8 @@ pub enum Cause {
     AwaitsStreamHead,
     /// The row waits to be grouped with others, which is normal.
     Coalescing(String),
-    /// No claim can take or finish the row. This is permanent, unless the reason is a locked or rewinding cursor.
+    /// No claim can take or finish the row. This is permanent, unless the reason is a locked or
+    /// rewinding cursor.
     NeverClaimable(NeverClaimable),
     /// The row is finished but still scheduled for later, so it blocks its projection (facts §4).
     FinishedButScheduled(Instant),
@@ -79,8 +83,8 @@ pub enum Unclaimed {
     /// Only the owner of the stream may take it.
     Owned {
         instance_id: Uuid,
-        /// If false, the owner is dead but has stayed registered or connected for too long, which keeps others from the
-        /// row.
+        /// If false, the owner is dead but has stayed registered or connected for too long, which
+        /// keeps others from the row.
         live: bool,
     },
     /// No live instance owns its partition.
@@ -107,11 +111,14 @@ pub enum NeverClaimable {
     StateMissing,
     /// A projection item has no partition, and its stream has no owner (facts §4).
     NoPartition,
-    /// A projection item's event is gone, so the item is leased again and again without an error (facts §4).
+    /// A projection item's event is gone, so the item is leased again and again without an error
+    /// (facts §4).
     EventMissing,
-    /// A projection item's event has no body, so the item fails without counting a failure (facts §6.37).
+    /// A projection item's event has no body, so the item fails without counting a failure
+    /// (facts §6.37).
     EventBodyMissing,
-    /// A projection item's event has no commit sequence yet, so the item is leased again and again without an error.
+    /// A projection item's event has no commit sequence yet, so the item is leased again and again
+    /// without an error.
     EventUnstamped,
     /// The projection's cursor on the stream is locked.
     CursorLocked { until: Instant },
@@ -255,7 +262,8 @@ pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
         .unwrap_or_else(|| unclaimed(facts, around))
 }
 
-/// Whether a dead lease is only a symptom: no instance is alive to take over, or the stream's ownership prevents it.
+/// Whether a dead lease is only a symptom: no instance is alive to take over, or the stream's
+/// ownership prevents it.
 fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bool {
     match held {
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
@@ -270,7 +278,8 @@ fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bo
 }
 
 fn scheduled(facts: &RowFacts, at: Instant) -> Cause {
-    // The service parks an occurrence when it fails; one that an operator parked may never have run.
+    // The service parks an occurrence when it fails; one that an operator parked may never have
+    // run.
     let failed = facts.row.status.is_failed() && facts.parked_by.is_none();
     match (&facts.row.at_most_once, at) {
         (Some(schedule), Instant::Infinity) if failed => Cause::AtMostOnce(schedule.clone()),

@@ -9,13 +9,14 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
-/// After this long without a heartbeat an instance counts as dead, even if it is connected. Twice its liveness window
-/// applies instead if that is longer (facts §1.7).
+/// After this long without a heartbeat an instance counts as dead, even if it is connected. Twice
+/// its liveness window applies instead if that is longer (facts §1.7).
 const SILENCE: Duration = Duration::from_secs(300);
 /// The interval of the service's maintenance, which removes stopped instances (facts §6.11).
 const MAINTENANCE: Duration = Duration::from_secs(600);
 
-/// A rewind that has been pending for this long won't finish by itself. The searches in SQL use the same value.
+/// A rewind that has been pending for this long won't finish by itself. The searches in SQL use the
+/// same value.
 const REWOUND_WITHIN: Duration = Duration::from_secs(3600);
 
 /// A snapshot of the state that all rows of a service share.
@@ -25,21 +26,25 @@ pub struct Circumstances {
     pub now: Option<Instant>,
     pub instances: Vec<InstanceFacts>,
     pub idle_instances: Vec<IdleInstance>,
-    /// False if the service needs a partition map and has no valid one. `None` if that was not checked.
+    /// False if the service needs a partition map and has no valid one. `None` if that was not
+    /// checked.
     pub partition_map_valid: Option<bool>,
-    /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where they affect rows
-    /// without a stream.
+    /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where
+    /// they affect rows without a stream.
     pub stream_holders: BTreeSet<Uuid>,
-    /// The earliest few interactive inbox rows without a stream. Nobody claims them, and while one waits no ordinary
-    /// row is claimed either (facts §4).
+    /// The earliest few interactive inbox rows without a stream. Nobody claims them, and while one
+    /// waits no ordinary row is claimed either (facts §4).
     pub starving_rows: Vec<Uuid>,
-    /// Outbox messages whose events have no commit sequence yet. Their followers wait too (facts §4).
+    /// Outbox messages whose events have no commit sequence yet. Their followers wait too
+    /// (facts §4).
     pub unstamped: HeldBack,
-    /// Outbox messages that should have been grouped and sent by now. The search for blocked streams fills this in.
+    /// Outbox messages that should have been grouped and sent by now. The search for blocked
+    /// streams fills this in.
     pub grouped: HeldBack,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<Partitions>,
-    /// Whether an outbox row that waits to be grouped with others blocks what is behind it (facts §6.16).
+    /// Whether an outbox row that waits to be grouped with others blocks what is behind it
+    /// (facts §6.16).
     pub grouped_rows_block: bool,
     /// Whether the inbox is split, which changes its ownership test (facts §4).
     pub split_inbox: bool,
@@ -178,7 +183,8 @@ pub struct ParkedBy {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowFacts {
     pub row: WorkRow,
-    /// Whether its id is in another work table as well (facts §6.24), so that a command has to name the table.
+    /// Whether its id is in another work table as well (facts §6.24), so that a command has to name
+    /// the table.
     pub in_several_tables: bool,
     /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
@@ -226,10 +232,11 @@ impl Circumstances {
         self.instances.iter().any(|instance| instance.live)
     }
 
-    /// The latest time at which the service removes a stopped instance and frees its leases and streams.
+    /// The latest time at which the service removes a stopped instance and frees its leases and
+    /// streams.
     ///
-    /// Any live instance does this, usually at its next heartbeat and otherwise during maintenance. Returns `None` if
-    /// the instance is alive or unregistered, or if none is alive to remove it.
+    /// Any live instance does this, usually at its next heartbeat and otherwise during maintenance.
+    /// Returns `None` if the instance is alive or unregistered, or if none is alive to remove it.
     pub fn removal(&self, id: Uuid) -> Option<Instant> {
         let stopped = self.instance(id).filter(|instance| !instance.live)?;
         let others_since = self.living().map(|instance| instance.started_at).min()?;
@@ -249,8 +256,8 @@ impl Circumstances {
         self.removal(id).filter(|removal| *removal > self.now())
     }
 
-    /// The instances that need no operator: live ones, and stopped ones whose work the service will free. If none is
-    /// alive, all count, because the service frees their work once it runs again.
+    /// The instances that need no operator: live ones, and stopped ones whose work the service will
+    /// free. If none is alive, all count, because the service frees their work once it runs again.
     pub fn instances_needing_no_operator(&self) -> Vec<Uuid> {
         let any_instance_alive = self.any_instance_alive();
         let after = |one: &&InstanceFacts| {
@@ -265,7 +272,8 @@ impl Circumstances {
 
     /// The instances that would claim the row if it were free and due.
     ///
-    /// The partition map decides first, then the stream's owner, then each instance's share by rank (facts §4).
+    /// The partition map decides first, then the stream's owner, then each instance's share by rank
+    /// (facts §4).
     pub fn claimers(&self, facts: &RowFacts) -> Vec<Uuid> {
         if let Some(partition) = facts.partition {
             return partition
@@ -303,7 +311,8 @@ impl Circumstances {
 
     /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
     ///
-    /// If only one instance owns streams, it still claims its share, and the inner value is its rank.
+    /// If only one instance owns streams, it still claims its share, and the inner value is its
+    /// rank.
     pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
@@ -330,8 +339,8 @@ impl Circumstances {
     /// Whether another owner keeps `instance` from the row.
     fn kept_from(&self, facts: &RowFacts, instance: Uuid) -> bool {
         let Some(owner) = facts.owner else {
-            // The ownership test uses NOT IN, which for a NULL stream is true only if the list is empty (facts §4, era
-            // D).
+            // The ownership test uses NOT IN, which for a NULL stream is true only if the list is
+            // empty (facts §4, era D).
             return self.split_inbox
                 && facts.row.table == WorkTable::Inbox
                 && facts.row.stream_id.is_none()

@@ -1,5 +1,5 @@
-//! Problems of the service itself, for which no message is at fault. `check`, `overview`, `metrics`, `stream blocked`
-//! and `doctor` all use these descriptions.
+//! Problems of the service itself, for which no message is at fault. `check`, `overview`,
+//! `metrics`, `stream blocked` and `doctor` all use these descriptions.
 
 use std::fmt;
 
@@ -11,8 +11,10 @@ use crate::domain::tools::instant::Instant;
 
 pub(super) const RESUME_INSTANCE: &str =
     "Resume an instance or start a new one. If one is stuck in startup, check its log";
-pub(super) const RESTORE_MAP: &str = "Check the log of the instance with the partition-assigner role, or restart an instance to elect a new one";
-pub(super) const FINISH_REWIND: &str = "Check the service's log for errors from this projection. You can only rebuild it from C#, with the Whizbang library";
+pub(super) const RESTORE_MAP: &str = "Check the log of the instance with the partition-assigner \
+                                      role, or restart an instance to elect a new one";
+pub(super) const FINISH_REWIND: &str = "Check the service's log for errors from this projection. \
+                                        You can only rebuild it from C#, with the Whizbang library";
 
 /// An aspect of the service's health. Each has its own check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -125,13 +127,15 @@ impl Topic {
                     "{} (for {age})",
                     name.split(',').map(vacancy).collect::<Vec<_>>().join("; ")
                 ),
-                "Check the service's log for election errors, or restart an instance to start a new election",
+                "Check the service's log for election errors, or restart an instance to start a \
+                 new election",
                 doctor(),
             ),
             Self::Schedules => (
                 symptoms.counted("schedule is overdue", "schedules are overdue"),
                 format!("'{name}' has been due for {age}"),
-                "Check the service's log for scheduler errors. Older Whizbang libraries never fire a schedule whose stream has no live owner, so an upgrade may be needed",
+                "Check the service's log for scheduler errors. Older Whizbang libraries never fire \
+                 a schedule whose stream has no live owner, so an upgrade may be needed",
                 doctor(),
             ),
             Self::EventBodies => {
@@ -143,7 +147,8 @@ impl Topic {
                         "projection items have no event body",
                     ),
                     format!("{id} in {name} was claimed {claims} times and can never run"),
-                    "A deleted body can't be restored, so give up on the item with `promote --give-up`",
+                    "A deleted body can't be restored, so give up on the item with `promote \
+                     --give-up`",
                     format!("promote {id} --table perspective --give-up"),
                 )
             }
@@ -159,7 +164,8 @@ impl Topic {
             Self::Maintenance => (
                 "maintenance has stopped or is behind".to_owned(),
                 format!("cleanup of {name} is overdue by {age}"),
-                "Check that maintenance is enabled in the service, and check its log for failed maintenance tasks",
+                "Check that maintenance is enabled in the service, and check its log for failed \
+                 maintenance tasks",
                 doctor(),
             ),
         };

@@ -70,8 +70,8 @@ impl Standing {
 pub struct Diagnosed {
     pub lane: Lane,
     pub standing: Standing,
-    /// The row that explains the lane's state, and its cause: the head, else the first troubled row, else the first
-    /// row.
+    /// The row that explains the lane's state, and its cause: the head, else the first troubled
+    /// row, else the first row.
     pub subject: Option<(RowFacts, Cause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub blocks: bool,
@@ -108,10 +108,10 @@ impl Diagnosed {
 
 /// Whether a row keeps later rows of its lane from being claimed (facts §4).
 ///
-/// An outbox row blocks if it has a stream, is unprocessed and is scheduled for later. A lease alone does not block,
-/// and in most eras neither does a row that waits to be grouped. A projection item blocks if it is leased or scheduled
-/// for later, even after it was processed. An inbox event blocks later events if it is not stored yet and
-/// can't be claimed.
+/// An outbox row blocks if it has a stream, is unprocessed and is scheduled for later. A lease
+/// alone does not block, and in most eras neither does a row that waits to be grouped. A projection
+/// item blocks if it is leased or scheduled for later, even after it was processed. An inbox event
+/// blocks later events if it is not stored yet and can't be claimed.
 pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
     let now = around.now();
     let later = row.scheduled_for.is_some_and(|time| time > now);
@@ -154,7 +154,8 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     };
     let head = explained.iter().position(blocks_followers);
     if let Some(head) = head.filter(|head| holds_back(&explained[*head].1)) {
-        // The counts do not cover this head. It is among the earliest rows, so its index is its position in the stream.
+        // The counts do not cover this head. It is among the earliest rows, so its index is its
+        // position in the stream.
         let ahead = i64::try_from(head).unwrap_or(i64::MAX);
         counts.followers = counts.waiting.map(|waiting| (waiting - ahead - 1).max(0));
         counts.freed = counts.followers.filter(|_| counts.blockers == 0);
@@ -228,8 +229,8 @@ fn holds_back(cause: &Cause) -> bool {
     matches!(cause, Cause::AwaitsSequence { .. })
 }
 
-/// Picks the subject of a lane without a head: the first stalled row, else the first that needs attention, else the
-/// first row.
+/// Picks the subject of a lane without a head: the first stalled row, else the first that needs
+/// attention, else the first row.
 fn subject_without_head(explained: &[(RowFacts, Cause)]) -> Option<usize> {
     explained
         .iter()

@@ -1,6 +1,8 @@
-//! Why a stream does or does not move: the ordering rules of each work table (facts §4) as pure functions.
+//! Why a stream does or does not move: the ordering rules of each work table (facts §4) as pure
+//! functions.
 //!
-//! A *lane* is one ordered sequence of rows: a stream's outbox, its inbox, or its items for one perspective.
+//! A *lane* is one ordered sequence of rows: a stream's outbox, its inbox, or its items for one
+//! perspective.
 
 mod cause;
 mod circumstances;

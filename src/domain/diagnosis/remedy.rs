@@ -40,7 +40,8 @@ impl Remedy {
     }
 }
 
-/// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if nothing is wrong.
+/// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if
+/// nothing is wrong.
 pub(super) fn remedies(
     lane: &Diagnosed,
     around: &Circumstances,
@@ -166,7 +167,8 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Describes the effect on followers: `3 messages behind it can run; the others still wait for 2 more`.
+    /// Describes the effect on followers: `3 messages behind it can run; the others still wait for
+    /// 2 more`.
     fn followers(&self) -> String {
         if !self.lane.blocks {
             return "it isn't blocking other messages".to_owned();
@@ -185,7 +187,8 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Whether changing the row's lease or schedule cannot help, because something else holds it up.
+    /// Whether changing the row's lease or schedule cannot help, because something else holds it
+    /// up.
     fn held_up_by_something_else(&self) -> bool {
         match self.cause {
             Cause::NeverClaimable(never) => !matches!(
@@ -217,7 +220,8 @@ impl RemedyInputs<'_> {
     /// What the service does next with a message that has no attempts left.
     fn last_claim(&self) -> String {
         format!(
-            "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts by default); {}",
+            "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts \
+             by default); {}",
             self.followers()
         )
     }
@@ -288,9 +292,11 @@ impl RemedyInputs<'_> {
             Cause::RetryScheduled(at) if self.out_of_attempts() => {
                 later(format!("{} {}", at.relative_to(now), self.last_claim()))
             }
-            Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
-                later(format!("it runs {}; then {}", at.relative_to(now), self.followers()))
-            }
+            Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => later(format!(
+                "it runs {}; then {}",
+                at.relative_to(now),
+                self.followers()
+            )),
             Cause::RetryScheduled(at) => later(format!(
                 "it is retried {}; then {}, unless it fails again",
                 at.relative_to(now),
@@ -298,7 +304,8 @@ impl RemedyInputs<'_> {
             )),
             Cause::FinishedButScheduled(at) if *at == Instant::Infinity => self.nothing(
                 "wait",
-                "it has finished and can't be changed; service maintenance deletes it within 10 minutes unless debug_mode is on",
+                "it has finished and can't be changed; service maintenance deletes it within 10 \
+                 minutes unless debug_mode is on",
             ),
             Cause::FinishedButScheduled(at) => later(format!(
                 "it stops blocking {}, or when the service's maintenance deletes it; then {}",
@@ -310,11 +317,16 @@ impl RemedyInputs<'_> {
                 runs_out(*expires, now),
                 self.followers()
             )),
-            Cause::DeadLease(DeadLease::InstanceGone { expires: Instant::Infinity, .. }) => {
-                self.nothing("wait", "no effect: its lease never expires")
-            }
+            Cause::DeadLease(DeadLease::InstanceGone {
+                expires: Instant::Infinity,
+                ..
+            }) => self.nothing("wait", "no effect: its lease never expires"),
             Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_attempts() => {
-                later(format!("its lease {}; then {}", runs_out(*expires, now), self.last_claim()))
+                later(format!(
+                    "its lease {}; then {}",
+                    runs_out(*expires, now),
+                    self.last_claim()
+                ))
             }
             Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => later(format!(
                 "its lease {}, and another instance can run it; then {}",
@@ -323,7 +335,8 @@ impl RemedyInputs<'_> {
             )),
             Cause::AwaitsStreamHead => later("it runs once the earlier event is stored".to_owned()),
             Cause::AwaitsSequence { until } => later(format!(
-                "it is published when its event is stamped, {} at the latest; then {}. Check the service's log to see why the commit stamper is late",
+                "it is published when its event is stamped, {} at the latest; then {}. Check the \
+                 service's log to see why the commit stamper is late",
                 until.relative_to(now),
                 self.followers()
             )),
@@ -331,21 +344,26 @@ impl RemedyInputs<'_> {
                 "the service groups it with other messages and sends them; then {}",
                 self.followers()
             )),
-            Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => {
-                self.nothing("wait", format!("the lock on the cursor {}", runs_out(*until, now)))
-            }
+            Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => self.nothing(
+                "wait",
+                format!("the lock on the cursor {}", runs_out(*until, now)),
+            ),
             Cause::NeverClaimable(NeverClaimable::CursorRewinding) => {
                 self.nothing("wait", "the projection replays the stream, then continues")
             }
-            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => self.nothing("wait", FINISH_REWIND),
+            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => {
+                self.nothing("wait", FINISH_REWIND)
+            }
             Cause::Unclaimed(Unclaimed::AllIdle) => self.nothing("wait", RESUME_INSTANCE),
-            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => {
-                self.nothing("wait", "if no other instance takes over, resume or stop the owner")
-            }
+            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => self.nothing(
+                "wait",
+                "if no other instance takes over, resume or stop the owner",
+            ),
             Cause::Unclaimed(Unclaimed::NoValidMap) => self.nothing("wait", RESTORE_MAP),
-            Cause::Unclaimed(Unclaimed::NoInstance) => {
-                self.nothing("wait", "no effect until you start an instance of the service")
-            }
+            Cause::Unclaimed(Unclaimed::NoInstance) => self.nothing(
+                "wait",
+                "no effect until you start an instance of the service",
+            ),
             Cause::InstanceStopped { freed_by, .. } => Remedy {
                 claimable: self.lane.counts.waiting,
                 ..later(format!(
@@ -355,20 +373,24 @@ impl RemedyInputs<'_> {
             },
             Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => self.nothing(
                 "wait",
-                "no effect: stop the owner's process, or check the other instances' logs to see why they haven't removed it",
+                "no effect: stop the owner's process, or check the other instances' logs to see \
+                 why they haven't removed it",
             ),
             Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => self.nothing(
                 "wait",
-                "another instance must take over the partition; if none does, check the service's logs and restart an instance",
+                "another instance must take over the partition; if none does, check the service's \
+                 logs and restart an instance",
             ),
             Cause::Unclaimed(Unclaimed::HandoverOverdue { .. }) => self.nothing(
                 "wait",
-                "the partition must be handed over; check the current owner's log, and restart it if it is hung",
+                "the partition must be handed over; check the current owner's log, and restart it \
+                 if it is hung",
             ),
             cause if cause.is_claimable() && self.out_of_attempts() => later(self.last_claim()),
-            Cause::Unclaimed(_) | Cause::DeadLease(_) => {
-                self.nothing("wait", "it is ready to run, and an instance may still claim it")
-            }
+            Cause::Unclaimed(_) | Cause::DeadLease(_) => self.nothing(
+                "wait",
+                "it is ready to run, and an instance may still claim it",
+            ),
             _ => self.nothing("wait", "no effect: waiting won't help"),
         }
     }
@@ -465,18 +487,24 @@ impl RemedyInputs<'_> {
         let effect = match self.facts.row.table {
             _ if parked => "no effect: it is already parked".to_owned(),
             WorkTable::Inbox if !self.facts.row.is_unstored => {
-                "it waits until you unpark it, and other messages bypass it; the service deletes inbox messages after several days".to_owned()
+                "it waits until you unpark it, and other messages bypass it; the service deletes \
+                 inbox messages after several days"
+                    .to_owned()
             }
             // A row without a stream has no followers.
             _ if self.facts.row.stream_id.is_none() => {
                 "it waits until you unpark it; it blocks no other messages".to_owned()
             }
             _ => {
-                format!("it waits until you unpark it, and blocks {}", match self.lane.followers() {
-                    (0, true) => "all later messages in the stream".to_owned(),
-                    (count, true) => format!("{} behind it and any that arrive later", messages(count)),
-                    (_, false) => "the messages behind it and any that arrive later".to_owned(),
-                })
+                format!(
+                    "it waits until you unpark it, and blocks {}",
+                    match self.lane.followers() {
+                        (0, true) => "all later messages in the stream".to_owned(),
+                        (count, true) =>
+                            format!("{} behind it and any that arrive later", messages(count)),
+                        (_, false) => "the messages behind it and any that arrive later".to_owned(),
+                    }
+                )
             }
         };
         let command = (!parked).then(|| self.command("park", &[]));

@@ -61,7 +61,8 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
         return match lane.standing {
             Standing::Unknown => {
                 format!(
-                    "{name}: status unknown; the search timed out, but no message is scheduled for later"
+                    "{name}: status unknown; the search timed out, but no message is scheduled for \
+                     later"
                 )
             }
             _ => format!("{name} is not stuck: no messages are waiting"),
@@ -149,7 +150,8 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
     }
 }
 
-/// Describes the requested message when it is not the lane's subject. `first` is the subject, if that blocks it.
+/// Describes the requested message when it is not the lane's subject. `first` is the subject, if
+/// that blocks it.
 pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: Instant) -> String {
     let id = named(facts);
     let own = phrase(facts, cause, now);
@@ -178,11 +180,15 @@ fn has_no_attempts_left(facts: &RowFacts) -> bool {
 pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
     match cause {
         cause if cause.is_claimable() && has_no_attempts_left(facts) => {
-            "has no attempts left and will be dead-lettered when it is next claimed, unless the service allows more attempts"
+            "has no attempts left and will be dead-lettered when it is next claimed, unless the \
+             service allows more attempts"
                 .to_owned()
         }
         Cause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
-            format!("is a routine saga watchdog tick that runs {}", at.relative_to(now))
+            format!(
+                "is a routine saga watchdog tick that runs {}",
+                at.relative_to(now)
+            )
         }
         Cause::RetryScheduled(at) if never_tried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
@@ -190,7 +196,8 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
         Cause::RetryScheduled(at) if has_no_attempts_left(facts) => {
             let at = at.relative_to(now);
             format!(
-                "has no attempts left and will be dead-lettered {at}, unless the service allows more attempts"
+                "has no attempts left and will be dead-lettered {at}, unless the service allows \
+                 more attempts"
             )
         }
         Cause::RetryScheduled(at) => format!("failed and will be retried {}", at.relative_to(now)),
@@ -200,24 +207,38 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
         }
         Cause::LiveLease { .. } => "is running".to_owned(),
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            format!("is leased to an instance that is gone; the lease {}", runs_out(*expires, now))
+            format!(
+                "is leased to an instance that is gone; the lease {}",
+                runs_out(*expires, now)
+            )
         }
         Cause::DeadLease(DeadLease::NotReclaimed { expired, .. }) => {
             format!(
-                "was leased to an instance that is gone; the lease expired {}, and no other instance has claimed it yet",
+                "was leased to an instance that is gone; the lease expired {}, and no other \
+                 instance has claimed it yet",
                 expired.relative_to(now)
             )
         }
         Cause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
-            format!("has run past its lease, which expired {}", expired.relative_to(now))
+            format!(
+                "has run past its lease, which expired {}",
+                expired.relative_to(now)
+            )
         }
         Cause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
         Cause::InstanceStopped { .. } => {
-            "is waiting for another instance to take over its stream because the owner stopped".to_owned()
+            "is waiting for another instance to take over its stream because the owner stopped"
+                .to_owned()
         }
-        Cause::AwaitsStreamHead => "is waiting for an earlier event of its stream to be stored".to_owned(),
+        Cause::AwaitsStreamHead => {
+            "is waiting for an earlier event of its stream to be stored".to_owned()
+        }
         Cause::AwaitsSequence { until } => {
-            format!("is waiting for its event to get a commit sequence (the wait ends {} at the latest)", until.relative_to(now))
+            format!(
+                "is waiting for its event to get a commit sequence (the wait ends {} at the \
+                 latest)",
+                until.relative_to(now)
+            )
         }
         Cause::Coalescing(_) => {
             "is waiting for the service to group it with other messages".to_owned()
@@ -227,7 +248,10 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
             "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
         Cause::FinishedButScheduled(at) => {
-            format!("is finished but still queued, and is scheduled {}", at.relative_to(now))
+            format!(
+                "is finished but still queued, and is scheduled {}",
+                at.relative_to(now)
+            )
         }
         Cause::NotBlocked => "is next to run".to_owned(),
         Cause::Unknown => "is waiting for an unknown reason".to_owned(),
@@ -313,7 +337,8 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
     let now = around.now();
     match cause {
         Cause::RetryScheduled(at) => {
-            let wait = backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
+            let wait =
+                backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now);
             let again = if never_tried(facts) { "" } else { " again" };
             let why = parker(facts, now).unwrap_or_else(|| wait.sentence(row.tries(), now));
             format!("it can run{again} {}: {why}", at.relative_exactly(now))
@@ -321,8 +346,13 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         Cause::Parked => parker(facts, now)
             .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
         Cause::AtMostOnce(schedule) => at_most_once(facts, schedule, now),
-        Cause::LiveLease { instance_id, expires } => {
-            let since = facts.claimed_at.map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
+        Cause::LiveLease {
+            instance_id,
+            expires,
+        } => {
+            let since = facts
+                .claimed_at
+                .map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
             format!(
                 "instance {instance_id}{} is processing it{since}; the lease {}",
                 host(around, *instance_id),
@@ -331,22 +361,36 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         }
         Cause::DeadLease(dead) => dead_lease(facts, dead, around),
         Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, around),
-        Cause::InstanceStopped { instance_id, freed_by } => takeover(*instance_id, *freed_by, around),
-        Cause::AwaitsStreamHead => {
-            "the message is fine; the service stores received events in order, and an earlier one isn't stored yet".to_owned()
-        }
+        Cause::InstanceStopped {
+            instance_id,
+            freed_by,
+        } => takeover(*instance_id, *freed_by, around),
+        Cause::AwaitsStreamHead => "the message is fine; the service stores received events in \
+                                    order, and an earlier one isn't stored yet"
+            .to_owned(),
         Cause::AwaitsSequence { .. } => {
-            "the message is fine, but the commit stamper is late; the service publishes events in stream order, and only once they have a commit sequence"
+            "the message is fine, but the commit stamper is late; the service publishes events in \
+             stream order, and only once they have a commit sequence"
                 .to_owned()
         }
         Cause::Coalescing(group) => {
-            let behind = if blocks(row, around) { "in this Whizbang version it blocks later messages in the stream until the group is sent" } else { "it isn't blocking other messages" };
-            let late = if late_to_be_grouped(row, now) { format!("; it should have been sent by now, so {LATE_GROUPING}") } else { String::new() };
+            let behind = if blocks(row, around) {
+                "in this Whizbang version it blocks later messages in the stream until the group \
+                 is sent"
+            } else {
+                "it isn't blocking other messages"
+            };
+            let late = if late_to_be_grouped(row, now) {
+                format!("; it should have been sent by now, so {LATE_GROUPING}")
+            } else {
+                String::new()
+            };
             format!("it belongs to coalescing group '{group}', and {behind}{late}")
         }
         Cause::NeverClaimable(never) => never_reason(facts, never, around),
         Cause::FinishedButScheduled(_) => {
-            "a projection item that is scheduled for later blocks the items behind it, even if it is finished"
+            "a projection item that is scheduled for later blocks the items behind it, even if it \
+             is finished"
                 .to_owned()
         }
         Cause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
@@ -396,7 +440,8 @@ pub(super) fn takeover(instance: Uuid, freed_by: Instant, around: &Circumstances
 
 fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
     let mut text = format!(
-        "the service parked it after a failure because it is an at-most-once message from schedule {schedule}"
+        "the service parked it after a failure because it is an at-most-once message from schedule \
+         {schedule}"
     );
     let Some(occurrence) = &facts.occurrence else {
         return text;
@@ -459,7 +504,8 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
             format!("{}; {nobody}", silent(*instance_id, around))
         }
         DeadLease::InstanceAlive { instance_id, .. } => format!(
-            "instance {instance_id}{} is live but didn't finish in time, so it is either slow or hung",
+            "instance {instance_id}{} is live but didn't finish in time, so it is either slow or \
+             hung",
             host(around, *instance_id)
         ),
     }
@@ -484,7 +530,8 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
             live: true,
         } => {
             format!(
-                "instance {instance_id}{} owns the stream and is live, so it is either busy or hung; check its log",
+                "instance {instance_id}{} owns the stream and is live, so it is either busy or \
+                 hung; check its log",
                 host(around, *instance_id)
             )
         }
@@ -498,7 +545,8 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
                 removal.relative_to(around.now())
             ),
             None => format!(
-                "{}, but is still connected and owns the stream; no other instance can claim the message until that changes",
+                "{}, but is still connected and owns the stream; no other instance can claim the \
+                 message until that changes",
                 silent(*instance_id, around)
             ),
         },
@@ -546,7 +594,8 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 .event_id
                 .map_or_else(|| "unknown".to_owned(), |id| id.to_string());
             format!(
-                "the message for event {event} keeps being claimed without reporting an error (claims so far: {})",
+                "the message for event {event} keeps being claimed without reporting an error \
+                 (claims so far: {})",
                 row.attempts
             )
         }
@@ -578,7 +627,8 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
         }
         NeverClaimable::LeaseWithoutEnd { instance_id } => {
             format!(
-                "it is leased to instance {instance_id} and lease_expiry is null, so no other instance will take over"
+                "it is leased to instance {instance_id} and lease_expiry is null, so no other \
+                 instance will take over"
             )
         }
     }
@@ -651,7 +701,8 @@ pub(super) fn notes(
         );
         if let Some(dies) = dies {
             notes.push(format!(
-                "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} attempts by default). Later messages will then run without it",
+                "if it keeps failing, the service will dead-letter it in {} at the earliest (after \
+                 {cap} attempts by default). Later messages will then run without it",
                 exact(dies)
             ));
         }

@@ -1,4 +1,5 @@
-//! Service-wide problems that delay messages although no stream is stuck, each described with its remedy.
+//! Service-wide problems that delay messages although no stream is stuck, each described with its
+//! remedy.
 
 use std::time::Duration;
 
@@ -15,11 +16,12 @@ use crate::domain::work_row::WorkRow;
 pub(super) const LATE_GROUPING: &str =
     "check the service's log to see why the coalesce worker is late";
 
-/// The grace period for grouping a due message, which is the service's longest pause between two tries. The search for
-/// blocked streams uses the same value.
+/// The grace period for grouping a due message, which is the service's longest pause between two
+/// tries. The search for blocked streams uses the same value.
 const GROUPED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Whether the service should have grouped the message by now. An unscheduled message is due once it is stored.
+/// Whether the service should have grouped the message by now. An unscheduled message is due once
+/// it is stored.
 pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
     let ready = row.scheduled_for.unwrap_or(row.created_at);
     row.coalesce_group.is_some() && now.since(ready).is_some_and(|late| late > GROUPED_WITHIN)
@@ -46,8 +48,8 @@ impl Circumstances {
             .collect()
     }
 
-    /// Problems that need an operator although no stream shows them. Commands name `service` if the read covers
-    /// several.
+    /// Problems that need an operator although no stream shows them. Commands name `service` if the
+    /// read covers several.
     pub fn hindrances(&self, service: Option<&str>) -> Vec<String> {
         let each = [
             self.starved(service),
@@ -87,7 +89,9 @@ impl Circumstances {
     pub fn starved(&self, service: Option<&str>) -> Option<String> {
         let starving_row = self.starving_rows.first()?;
         Some(format!(
-            "the inbox is stuck: message {starving_row} can't be claimed because it has interactive priority but no stream. It blocks all ordinary messages. Run {} to unblock them",
+            "the inbox is stuck: message {starving_row} can't be claimed because it has \
+             interactive priority but no stream. It blocks all ordinary messages. Run {} to \
+             unblock them",
             command!("promote {starving_row} --table inbox").of(service)
         ))
     }
@@ -105,12 +109,14 @@ impl Circumstances {
             1 => format!("outbox message {first} is waiting for its event to get"),
             count => {
                 format!(
-                    "{count} outbox messages (starting with {first}) are waiting for their events to get"
+                    "{count} outbox messages (starting with {first}) are waiting for their events \
+                     to get"
                 )
             }
         };
         Some(format!(
-            "{messages} a commit sequence, blocking later messages in the stream. The messages are fine. Check the service's log to see why the commit stamper is delayed"
+            "{messages} a commit sequence, blocking later messages in the stream. The messages are \
+             fine. Check the service's log to see why the commit stamper is delayed"
         ))
     }
 
@@ -154,28 +160,42 @@ impl Circumstances {
             }
             count => {
                 format!(
-                    "{count} partitions (starting with {first}) have no live owner, so their messages aren't being claimed"
+                    "{count} partitions (starting with {first}) have no live owner, so their \
+                     messages aren't being claimed"
                 )
             }
         };
         Some(format!(
-            "{partitions}; check the service's logs to see why no instance has taken over, and restart an instance"
+            "{partitions}; check the service's logs to see why no instance has taken over, and \
+             restart an instance"
         ))
     }
 
     /// The instances that should have handed partitions over by now.
     pub fn overdue(&self) -> impl Iterator<Item = String> {
-        self.partitions.iter().filter(|owned| owned.overdue > 0).map(|owned| {
-            let partitions =
-                if owned.overdue == 1 { "1 partition".to_owned() } else { format!("{} partitions", owned.overdue) };
-            match owned.instance_id {
-                Some(owner) => format!(
-                    "instance {owner} is late handing over {partitions}, which may delay messages; check its log, and restart it if it is hung"
-                ),
-                None => format!(
-                    "{partitions} without an owner should have been taken over by now; check the service's logs"
-                ),
-            }
-        })
+        self.partitions
+            .iter()
+            .filter(|owned| owned.overdue > 0)
+            .map(|owned| {
+                let partitions = if owned.overdue == 1 {
+                    "1 partition".to_owned()
+                } else {
+                    format!("{} partitions", owned.overdue)
+                };
+                match owned.instance_id {
+                    Some(owner) => {
+                        format!(
+                            "instance {owner} is late handing over {partitions}, which may delay \
+                             messages; check its log, and restart it if it is hung"
+                        )
+                    }
+                    None => {
+                        format!(
+                            "{partitions} without an owner should have been taken over by now; \
+                             check the service's logs"
+                        )
+                    }
+                }
+            })
     }
 }

@@ -1,10 +1,12 @@
 //! Counts the streams that do not move, and those that need an operator.
 //!
-//! Output for people counts streams. Output for programs counts heads: a stream has one per table and perspective.
+//! Output for people counts streams. Output for programs counts heads: a stream has one per table
+//! and perspective.
 
 use std::iter::Sum;
 
-/// How many lanes are blocked or stalled; each has one head. A row without stream is a lane of its own.
+/// How many lanes are blocked or stalled; each has one head. A row without stream is a lane of its
+/// own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
     pub lanes: i64,
@@ -17,7 +19,8 @@ pub struct Survey {
     pub partial: bool,
 }
 
-/// Counts blocked or stalled streams, each once across all tables. A row without a stream counts as one.
+/// Counts blocked or stalled streams, each once across all tables. A row without a stream counts as
+/// one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Streams {
     pub all: i64,
@@ -28,7 +31,8 @@ pub struct Streams {
 }
 
 impl Streams {
-    /// Streams that resume without help, when a schedule is due, a lease expires or a cursor is unlocked.
+    /// Streams that resume without help, when a schedule is due, a lease expires or a cursor is
+    /// unlocked.
     pub fn by_themselves(&self) -> i64 {
         self.all - self.stuck
     }
@@ -48,7 +52,8 @@ impl Survey {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs attention, 8 will resume automatically`. `standstill` says why nothing is claimed.
+    /// `1 stream is stuck and needs attention, 8 will resume automatically`. `standstill` says why
+    /// nothing is claimed.
     pub fn sentence(&self, standstill: Option<&str>, asked: SurveyScope) -> String {
         let by_themselves = match (self.streams.by_themselves(), standstill) {
             (0, _) => None,
@@ -165,7 +170,8 @@ mod tests {
         let idle = said(3, 1, false, false);
         assert_eq!(
             idle,
-            "1 stream is stuck and needs attention, 2 would resume automatically, but no instance is running"
+            "1 stream is stuck and needs attention, 2 would resume automatically, but no instance \
+             is running"
         );
     }
 }

@@ -706,7 +706,8 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
     assert_eq!((noted, claimable), (true, Some(9)));
     assert_eq!(
         effect,
-        "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 messages behind it can run"
+        "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 \
+         messages behind it can run"
     );
     let (noted, claimable, effect) = advice_for(Promotion::Impossible);
     assert_eq!((noted, claimable), (false, Some(10)));
@@ -872,7 +873,8 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             ..around()
         }
     };
-    // After 5 silent minutes an instance always counts as stopped, and maintenance runs within another 10.
+    // After 5 silent minutes an instance always counts as stopped, and maintenance runs within
+    // another 10.
     for (heartbeat, window, freed) in [
         (ago(1), 30, Some(ahead(14))),
         (ago(14), 150, Some(ahead(1))),
@@ -909,7 +911,8 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
     assert_eq!(
         lane.why.unwrap(),
         format!(
-            "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over its streams in 14m at the latest"
+            "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over \
+             its streams in 14m at the latest"
         )
     );
     assert_eq!(lane.remedies[0].claimable, Some(3));
@@ -1160,7 +1163,8 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     assert_eq!(
         answer_for(id),
         Some(format!(
-            "{id} (OrderPlaced) is waiting behind {first} and can run once that message no longer blocks it"
+            "{id} (OrderPlaced) is waiting behind {first} and can run once that message no longer \
+             blocks it"
         ))
     );
     assert_eq!(answer_for(first), None);

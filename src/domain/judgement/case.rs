@@ -24,8 +24,8 @@ pub struct Case<'a> {
     /// The message type; the perspective of a projection.
     pub message_type: Option<&'a str>,
     pub reason: Option<FailureReason>,
-    /// How often the message was tried: a work row's claims, a projection's failures if they are counted, or a dead
-    /// letter's attempts.
+    /// How often the message was tried: a work row's claims, a projection's failures if they are
+    /// counted, or a dead letter's attempts.
     pub attempts: Option<i32>,
     pub error: Option<&'a str>,
     /// The exception messages in the error text, in lower case. Many rules search them.
@@ -83,7 +83,8 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// How often the message failed with this error, across incarnations. `None` if the error has no signature.
+    /// How often the message failed with this error, across incarnations. `None` if the error has
+    /// no signature.
     ///
     /// A row keeps only its last error, so all its attempts count.
     pub fn seen(&self) -> Option<i64> {
@@ -91,7 +92,8 @@ impl<'a> Case<'a> {
             .map(|_| i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
     }
 
-    /// Whether there is anything to judge: a dead letter, a reported failure, or many claims without a report.
+    /// Whether there is anything to judge: a dead letter, a reported failure, or many claims
+    /// without a report.
     ///
     /// Reason 99 is the column's default and does not count.
     pub(super) fn failed(&self, limits: Limits) -> bool {

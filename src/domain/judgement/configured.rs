@@ -1,4 +1,5 @@
-//! Configured rules. A rule matches if all its conditions do, and a condition if any of its values does.
+//! Configured rules. A rule matches if all its conditions do, and a condition if any of its values
+//! does.
 
 use std::fmt;
 use std::str::FromStr;
@@ -82,7 +83,8 @@ impl ExceptionName {
     }
 }
 
-/// Matching time grows with the compiled size, and nested counts such as `(.{0,200}){0,200}` multiply that size.
+/// Matching time grows with the compiled size, and nested counts such as `(.{0,200}){0,200}`
+/// multiply that size.
 const MAX_COMPILED_BYTES: usize = 256 * 1024;
 
 /// A regular expression that always runs in linear time.

@@ -1,7 +1,7 @@
 //! Classifies an error: retry, compensate, quarantine, probe, or page somebody.
 //!
-//! Configured rules come before the built-in ones (`rules`), and the first match decides. An unknown deadline, breaker
-//! state or error count never decides anything.
+//! Configured rules come before the built-in ones (`rules`), and the first match decides. An
+//! unknown deadline, breaker state or error count never decides anything.
 
 mod case;
 mod configured;
@@ -112,7 +112,8 @@ pub struct Judgement {
     pub rule: String,
     /// Why the rule matched, without a full stop.
     pub why: String,
-    /// Whether [`Limits::attempts`] is reached. This says nothing about the error, so it never changes the verdict.
+    /// Whether [`Limits::attempts`] is reached. This says nothing about the error, so it never
+    /// changes the verdict.
     pub attempts_used_up: bool,
 }
 
@@ -185,7 +186,8 @@ impl Judge {
             .take(if case.failed(limits) { usize::MAX } else { 0 })
     }
 
-    /// How many more repeats of the error would change the verdict. If `None`, callers need not search for repeats.
+    /// How many more repeats of the error would change the verdict. If `None`, callers need not
+    /// search for repeats.
     pub fn turns_at(&self, case: &Case<'_>) -> Option<i64> {
         let more = i64::from(self.limits_for(case.message_type).same_error) - case.seen()?;
         if more <= 0 {

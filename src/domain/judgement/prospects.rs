@@ -37,7 +37,8 @@ impl Judge {
         }
     }
 
-    /// Which text conditions of the configured rules hold. Unlike all others, they can depend on any number in the text.
+    /// Which text conditions of the configured rules hold. Unlike all others, they can depend on
+    /// any number in the text.
     pub fn text_conditions(&self, error: &str) -> Vec<[bool; 2]> {
         self.rules
             .iter()

@@ -50,7 +50,8 @@ pub static RULES: &[BuiltIn] = &[
     },
     BuiltIn {
         name: "breaker-open",
-        doc: "a transient error while the circuit breaker is half-open or won't allow calls before the deadline",
+        doc: "a transient error while the circuit breaker is half-open or won't allow calls before \
+              the deadline",
         holds: breaker,
     },
     BuiltIn {
@@ -161,8 +162,9 @@ const DUPLICATE: [&str; 4] = [
     "DuplicateRequestException",
     "UniqueConstraintException",
 ];
-/// SQLSTATEs or their classes, as they appear at the start of PostgreSQL's messages. In order: a duplicate key; invalid
-/// data; trouble with connections, load, concurrency, a restart or a failover; a missing login, privilege or table.
+/// SQLSTATEs or their classes, as they appear at the start of PostgreSQL's messages. In order: a
+/// duplicate key; invalid data; trouble with connections, load, concurrency, a restart or a
+/// failover; a missing login, privilege or table.
 const UNIQUE_VIOLATION: &str = "23505";
 const UNREADABLE_STATES: [&str; 3] = ["22", "23502", "23514"];
 const TRANSIENT_STATES: [&str; 8] = [
@@ -223,7 +225,8 @@ fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 
 fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     if let Some(reason @ (Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED)) = case.reason {
-        let why = "a permission check denied this message, and will deny it again until the permission or rule changes";
+        let why = "a permission check denied this message, and will deny it again until the \
+                   permission or rule changes";
         return Some((Verdict::Page, format!("{reason}: {why}")));
     }
     let status = case
@@ -366,7 +369,8 @@ pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verd
     )
 }
 
-/// Finds evidence that the error is transient. The status outranks the exception, and both outrank the reason.
+/// Finds evidence that the error is transient. The status outranks the exception, and both outrank
+/// the reason.
 fn transient_evidence(case: &Case<'_>) -> Option<String> {
     match case.status {
         Some(408 | 429 | 500..) => return case.status.map(|status| format!("status {status}")),

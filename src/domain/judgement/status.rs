@@ -72,7 +72,8 @@ const BEFORE: usize = 40;
 
 /// Finds a status from 400 to 599 in the lower-case message of an exception of this type.
 ///
-/// A number only counts after words such as `status code`, before its reason phrase, or where .NET puts it.
+/// A number only counts after words such as `status code`, before its reason phrase, or where .NET
+/// puts it.
 pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
     let bytes = lower.as_bytes();
     let word = |at: usize| {
@@ -131,13 +132,15 @@ fn introduced(lower: &str, at: usize) -> bool {
     })
 }
 
-/// Recognizes the messages of .NET's HTTP clients by their punctuation, which is the same in every language.
+/// Recognizes the messages of .NET's HTTP clients by their punctuation, which is the same in every
+/// language.
 fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) -> bool {
     // Trimmed builds write the key of the message, followed by its arguments.
     if RESOURCE_KEYS.iter().any(|key| before.ends_with(key)) {
         return true;
     }
-    // This leaves out port 443, and FTP's 4xx replies, which are transient and also come as a `WebException`.
+    // This leaves out port 443, and FTP's 4xx replies, which are transient and also come as a
+    // `WebException`.
     let is_http = matches!(status, 400..=418 | 422..=424 | 428 | 429 | 431 | 500..=511);
     is_http
         && match kind.map(simple) {
@@ -173,13 +176,18 @@ mod tests {
     #[test]
     fn a_rejection_is_recognized_in_any_language() {
         for text in [
-            "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (400) Ungültige Anforderung.",
-            "System.Net.WebException: Удаленный сервер возвратил ошибку: (400) Недопустимый запрос.",
+            "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (400) \
+             Ungültige Anforderung.",
+            "System.Net.WebException: Удаленный сервер возвратил ошибку: (400) Недопустимый \
+             запрос.",
             "System.Net.WebException: net_servererror, (400) Demande incorrecte",
-            "System.Net.Http.HttpRequestException: Le code d'état n'indique pas la réussite\u{a0}: 400 (Incorrect).",
+            "System.Net.Http.HttpRequestException: Le code d'état n'indique pas la réussite\u{a0}: \
+             400 (Incorrect).",
             "System.Net.Http.HttpRequestException: 响应状态代码不指示成功：400（错误的请求）。",
-            "A.PayException: x ---> System.Net.Http.HttpRequestException: 応答の状態コードは成功を示していません: 400 (不正)",
-            "System.Net.Http.HttpRequestException: net_http_message_not_success_statuscode_reason, 400, Bad Request",
+            "A.PayException: x ---> System.Net.Http.HttpRequestException: 応答の状態コードは成功を示していません: 400 \
+             (不正)",
+            "System.Net.Http.HttpRequestException: net_http_message_not_success_statuscode_reason, \
+             400, Bad Request",
             "net_http_message_not_success_statuscode, 400",
         ] {
             let case = Case::of(Some(text), Instant::Infinity);
@@ -196,7 +204,8 @@ mod tests {
     fn other_numbers_in_the_same_places_are_not_statuses() {
         for text in [
             "System.Net.Http.HttpRequestException: Verbindung verweigert: shop.example:443 (TLS)",
-            "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (450) Datei belegt.",
+            "System.Net.WebException: Der Remoteserver hat einen Fehler zurückgegeben: (450) Datei \
+             belegt.",
             "System.Net.WebException: x ---> Shop.StockException: Artikel (404) fehlt",
         ] {
             assert_eq!(

@@ -1,4 +1,5 @@
-//! Lower-case message fragments that classify an error when neither its status nor its exception type does.
+//! Lower-case message fragments that classify an error when neither its status nor its exception
+//! type does.
 
 /// The business said no.
 pub(super) const DECLINED: &[&str] = &[

@@ -1,4 +1,5 @@
-//! Finds the values of sensitive keys in free text: `Password=..;`, `"apiKey": ".."`, `?sig=..`, `<cvv>..</cvv>`.
+//! Finds the values of sensitive keys in free text: `Password=..;`, `"apiKey": ".."`, `?sig=..`,
+//! `<cvv>..</cvv>`.
 
 use std::ops::Range;
 
@@ -11,7 +12,8 @@ const URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
 /// What ends a value without quotes. A space does not, because passwords and names may contain one.
 const VALUE_ENDS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
 
-/// If the character at `at` separates a sensitive key from its value, returns the range of the value.
+/// If the character at `at` separates a sensitive key from its value, returns the range of the
+/// value.
 pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<Range<usize>> {
     let separator = text[at..]
         .chars()
@@ -44,7 +46,8 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     Some(start + value.start..start + value.end)
 }
 
-/// Splits off the key at the end of a text. It may be in quotes or, as in PostgreSQL's messages, in parentheses.
+/// Splits off the key at the end of a text. It may be in quotes or, as in PostgreSQL's messages, in
+/// parentheses.
 fn split_key(text: &str) -> (&str, &str) {
     let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
     let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
@@ -57,14 +60,16 @@ fn split_key(text: &str) -> (&str, &str) {
     text.split_at(start.map_or(text.len(), |(at, _)| at))
 }
 
-/// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and `Token.cs:line 5`.
+/// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and
+/// `Token.cs:line 5`.
 fn is_code(key: &str) -> bool {
     ["Exception", ".cs", ".vb", ".fs"]
         .iter()
         .any(|end| key.ends_with(end))
 }
 
-/// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the text.
+/// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the
+/// text.
 fn quoted(text: &str) -> Option<Range<usize>> {
     // JSON inside a JSON string has its quotes escaped.
     let quote = ["\"", "'", "\\\""]
@@ -83,7 +88,8 @@ fn quoted(text: &str) -> Option<Range<usize>> {
     Some(quote.len()..at)
 }
 
-/// The length of a value without quotes. One that begins with a bracket runs at least to the matching bracket.
+/// The length of a value without quotes. One that begins with a bracket runs at least to the
+/// matching bracket.
 fn unquoted_length(text: &str) -> usize {
     let bracketed = text.starts_with(['{', '[', '(']);
     let mut depth = 0_usize;

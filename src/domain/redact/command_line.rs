@@ -9,8 +9,8 @@ const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application
 
 /// Makes arguments safe to record.
 ///
-/// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`), and assignments to
-/// sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
+/// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`),
+/// and assignments to sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
 pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     let mut result = Vec::with_capacity(argv.len());
     let mut value_of: Option<&str> = None;
@@ -44,10 +44,11 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     result
 }
 
-/// Redacts a URL's password and sensitive parameters: `postgres://user:[redacted]@host/db`. A DSN that mentions a
-/// password is redacted whole.
+/// Redacts a URL's password and sensitive parameters: `postgres://user:[redacted]@host/db`. A DSN
+/// that mentions a password is redacted whole.
 ///
-/// A password may contain any character unencoded, so anything that might be part of it is redacted too.
+/// A password may contain any character unencoded, so anything that might be part of it is redacted
+/// too.
 pub fn redact_url(url: &str) -> String {
     if url
         .split_once("://")

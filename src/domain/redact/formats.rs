@@ -24,7 +24,8 @@ const TOKEN_PREFIXES: [&str; 14] = [
 const MIN_TOKEN: usize = 20;
 /// The shortest credential after `Bearer` or `Basic`.
 const MIN_CREDENTIAL: usize = 8;
-/// The longest URL, and the longest part of an email address, that is looked at. It keeps long texts fast.
+/// The longest URL, and the longest part of an email address, that is looked at. It keeps long
+/// texts fast.
 const MAX_URL: usize = 2_048;
 const MAX_EMAIL_PART: usize = 255;
 
@@ -93,7 +94,8 @@ fn email(text: &str, at: usize) -> Option<Range<usize>> {
         .then(|| at - name..at + 1 + domain.len())
 }
 
-/// The credential in `Bearer ..` or `Basic ..`. An ordinary word, as in `Basic authentication`, is not one.
+/// The credential in `Bearer ..` or `Basic ..`. An ordinary word, as in `Basic authentication`, is
+/// not one.
 fn credential(text: &str) -> Option<Range<usize>> {
     let begins = |scheme: &&str| {
         text.get(..scheme.len())
@@ -137,7 +139,8 @@ fn iban(text: &str) -> Option<usize> {
     {
         return None;
     }
-    // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely are.
+    // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely
+    // are.
     let may_be_id = a.is_ascii_lowercase() && a.is_ascii_hexdigit() && b.is_ascii_hexdigit();
     let is_iban = |iban: &str| {
         let is_id = may_be_id && iban.bytes().skip(4).any(|byte| byte.is_ascii_alphabetic());
@@ -155,7 +158,8 @@ fn iban(text: &str) -> Option<usize> {
 
 /// A payment card number with a valid Luhn digit, written in one piece or in groups.
 fn card(text: &str) -> Option<usize> {
-    // Other first digits and lengths are left alone, because they include Unix times and .NET ticks.
+    // Other first digits and lengths are left alone, because they include Unix times and .NET
+    // ticks.
     if !text.starts_with(['2', '3', '4', '5', '6']) {
         return None;
     }
@@ -170,9 +174,11 @@ fn card(text: &str) -> Option<usize> {
     longest_grouped(text, 19, is_card)
 }
 
-/// The length of the longest beginning of a text whose letters and digits are `valid` and at most `limit`.
+/// The length of the longest beginning of a text whose letters and digits are `valid` and at most
+/// `limit`.
 ///
-/// They may be in groups, of which all but the last have four to six characters. That excludes dates and UUIDs.
+/// They may be in groups, of which all but the last have four to six characters. That excludes
+/// dates and UUIDs.
 fn longest_grouped(text: &str, limit: usize, valid: impl Fn(&str) -> bool) -> Option<usize> {
     let mut joined = String::new();
     let mut at = 0;

@@ -1,6 +1,7 @@
 //! Recognizes sensitive keys in any naming convention.
 
-/// Up to this length a name must be a word of its own: `card` is part of `discard`, `ssn` of `classname`.
+/// Up to this length a name must be a word of its own: `card` is part of `discard`, `ssn` of
+/// `classname`.
 const WORD_LENGTH: usize = 4;
 /// Words that are often joined to a short name without a separator.
 const COMPANIONS: [&str; 22] = [
@@ -51,7 +52,8 @@ impl KeyRules {
     }
 }
 
-/// Whether `word` is `name`, its plural, or `name` joined to a companion, as in `creditcard` and `cardno`.
+/// Whether `word` is `name`, its plural, or `name` joined to a companion, as in `creditcard` and
+/// `cardno`.
 fn is_word(word: &str, name: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
     [word, singular].into_iter().any(|word| {
@@ -71,7 +73,8 @@ pub(super) fn words(key: &str) -> Vec<String> {
     let mut word = String::new();
     let mut previous = ' ';
     for (index, &c) in chars.iter().enumerate() {
-        // The last capital of a run starts the next word (`IDCard`), unless only a plural `s` follows (`SSNs`).
+        // The last capital of a run starts the next word (`IDCard`), unless only a plural `s`
+        // follows (`SSNs`).
         let plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
         let begins = c.is_uppercase()
             && (previous.is_lowercase()

@@ -1,7 +1,8 @@
 //! Redacts secrets and personal data from output and records.
 //!
-//! A value is redacted because of its key or its form, in JSON and in free text alike. When in doubt, it is redacted.
-//! Names, postal addresses and phone numbers are recognized only by their keys. The list of secret keys can be extended.
+//! A value is redacted because of its key or its form, in JSON and in free text alike. When in
+//! doubt, it is redacted. Names, postal addresses and phone numbers are recognized only by their
+//! keys. The list of secret keys can be extended.
 
 mod assignments;
 pub mod command_line;
@@ -43,7 +44,8 @@ pub const DEFAULT_KEYS: [&str; 21] = [
     "email",
 ];
 
-/// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a sensitive key.
+/// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a
+/// sensitive key.
 const MAX_EMBEDDED: usize = 8;
 
 #[derive(Clone, Copy, Default)]
@@ -68,8 +70,8 @@ impl Default for Redactor {
 impl Redactor {
     /// A redactor for these names, in any case and spelling (`card-number` means `cardNumber` too).
     ///
-    /// A name of up to four letters must be a word of the key, so that `card` hits `cardNumber` and `creditcard`
-    /// but not `discard`; a longer one may stand anywhere in it.
+    /// A name of up to four letters must be a word of the key, so that `card` hits `cardNumber` and
+    /// `creditcard` but not `discard`; a longer one may stand anywhere in it.
     pub fn new(keys: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         Self {
             rules: KeyRules::new(keys),
@@ -91,7 +93,8 @@ impl Redactor {
 
     /// Replaces sensitive values other than null with [`REDACTED`], and returns their number.
     ///
-    /// Also handles free text and JSON in strings, and pairs such as `{"name": "Authorization", "value": ".."}`.
+    /// Also handles free text and JSON in strings, and pairs such as
+    /// `{"name": "Authorization", "value": ".."}`.
     pub fn redact(&self, value: &mut Value) -> usize {
         self.redact_at(value, Place::default())
     }
@@ -134,7 +137,8 @@ impl Redactor {
         }
     }
 
-    /// Redacts JSON stored as a string, such as a broker body. The text is only rewritten if something matches.
+    /// Redacts JSON stored as a string, such as a broker body. The text is only rewritten if
+    /// something matches.
     fn redact_embedded(&self, text: &mut String, place: Place) -> usize {
         if !text.trim_start().starts_with(['{', '[', '"']) {
             return self.redact_string(text);
@@ -153,7 +157,8 @@ impl Redactor {
                 }
                 count
             }
-            // The text is truncated, nested too deeply or not quite JSON, so its keys cannot be told from its values.
+            // The text is truncated, nested too deeply or not quite JSON, so its keys cannot be
+            // told from its values.
             _ if self.rules.occur_in(text) || personal::occurs_in(text) => {
                 REDACTED.clone_into(text);
                 1
@@ -170,7 +175,8 @@ impl Redactor {
     }
 }
 
-/// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id or a role.
+/// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id
+/// or a role.
 fn holds_name(value: &Value) -> bool {
     match value {
         Value::String(text) => {

@@ -86,7 +86,8 @@ const HARMLESS: [&str; 4] = ["id", "ids", "type", "count"];
 /// Words that are often written together with the one before: `postcode`, `username`.
 const GLUED: [&str; 4] = ["name", "address", "code", "number"];
 
-/// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name` does too.
+/// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name`
+/// does too.
 pub(super) fn matches(key: &str, of_person: bool) -> bool {
     let mut parts: Vec<String> = if of_person {
         vec!["person".to_owned()]
@@ -114,7 +115,8 @@ pub(super) fn matches(key: &str, of_person: bool) -> bool {
         })
 }
 
-/// Whether the object or list under `key` describes people. `of_person` says whether its parent does.
+/// Whether the object or list under `key` describes people. `of_person` says whether its parent
+/// does.
 pub(super) fn is_about_person(key: &str, of_person: bool) -> bool {
     let words = words(key);
     let words: Vec<&str> = words.iter().map(|word| singular(word)).collect();

@@ -5,7 +5,8 @@ use std::ops::Range;
 use super::{REDACTED, Redactor, assignments, formats};
 
 impl Redactor {
-    /// Replaces passwords in URLs, the values of sensitive keys, and everything that [`redact_formats`] does.
+    /// Replaces passwords in URLs, the values of sensitive keys, and everything that
+    /// [`redact_formats`] does.
     pub fn redact_text(&self, text: &str) -> String {
         let text = replace(text, formats::url_password);
         redact_formats(&replace(&text, |text, at| {
@@ -93,11 +94,13 @@ mod tests {
                 "sent Basic ⟦bWFkZTp1cA==⟧ twice",
                 "JWT ⟦eyJhbGciOiJub25lIn0.eyJzdWIiOiJ4In0.c2ln⟧ expired",
                 "key ⟦AKIAIOSFODNN7EXAMPLE⟧ is unknown",
-                "read ⟦-----BEGIN EC PRIVATE KEY-----\nbWFkZQ==\n-----END EC PRIVATE KEY-----⟧ twice",
+                "read ⟦-----BEGIN EC PRIVATE KEY-----\nbWFkZQ==\n\
+                 -----END EC PRIVATE KEY-----⟧ twice",
                 "mail to <⟦jörg.b+shop@mail.example.com⟧>, ⟦a@example.org⟧.",
                 "from ⟦DE89370400440532013000⟧ to ⟦GB82 WEST 1234 5698 7654 32⟧ now",
                 "from ⟦de89370400440532013000⟧",
-                "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and ⟦3782 822463 10005⟧ 12 times",
+                "paid with ⟦4111111111111111⟧, ⟦5555-5555-5555-4444⟧ and ⟦3782 822463 10005⟧ 12 \
+                 times",
                 "カード⟦4111 1111 1111 1111⟧は無効です",
             ],
         );
@@ -108,10 +111,12 @@ mod tests {
         assert_redacts(
             &Redactor::default(),
             &[
-                "A.SecurityTokenException: expired\n   at A.B.<GetToken>d__4.MoveNext() in /src/Password.cs:line 12",
+                "A.SecurityTokenException: expired\n   at A.B.<GetToken>d__4.MoveNext() in \
+                 /src/Password.cs:line 12",
                 "28P01: password authentication failed for user \"app\"",
                 "Basic authentication and Bearer tokens are off; Host=db;Port=5432",
-                "order 4111111111111112 of DE88370400440532013000 at 2026-12-26 03:04:05, tick 638712864000000008",
+                "order 4111111111111112 of DE88370400440532013000 at 2026-12-26 03:04:05, tick \
+                 638712864000000008",
                 "message 41111111-1111-1111-8111-111111111111 of left-pad@1.3.0 on ops@host",
                 "https://shop.example:8443/orders?id=7 has status code=500",
             ],

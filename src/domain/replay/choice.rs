@@ -37,14 +37,16 @@ pub struct Choice {
     pub chosen: Candidate,
     /// Unrecovered dead letters from different source tables that the id could equally mean.
     pub ambiguous: Vec<Rc<DeadLetter>>,
-    /// Other unrecovered dead letters that the service could put into the same table, now or once they are released.
+    /// Other unrecovered dead letters that the service could put into the same table, now or once
+    /// they are released.
     pub others: Vec<Candidate>,
     /// Other unrecovered dead letters that were given up, or replaced by a newer one.
     pub given_up: Vec<Rc<DeadLetter>>,
-    /// A newer unrecovered dead letter of the same message, from the table that this one came from or returns to.
+    /// A newer unrecovered dead letter of the same message, from the table that this one came from
+    /// or returns to.
     pub newer: Option<Uuid>,
-    /// A newer dead letter of the same message that was recovered, which means that the message was requeued after this
-    /// one failed.
+    /// A newer dead letter of the same message that was recovered, which means that the message was
+    /// requeued after this one failed.
     pub recovered_since: Option<Uuid>,
 }
 

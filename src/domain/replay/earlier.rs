@@ -1,4 +1,5 @@
-//! Whether earlier messages of the stream are still dead letters, which a message would overtake if it ran now.
+//! Whether earlier messages of the stream are still dead letters, which a message would overtake if
+//! it ran now.
 
 use std::collections::BTreeMap;
 
@@ -55,7 +56,8 @@ impl StreamLetter {
         self.is_open && self.message_id != later.message_id && !is_on_its_way
     }
 
-    /// The service recovers the oldest dead letter first. Those of one transaction have the same time, and no order.
+    /// The service recovers the oldest dead letter first. Those of one transaction have the same
+    /// time, and no order.
     fn died_before(&self, other: &Self) -> bool {
         self.dead_lettered_at < other.dead_lettered_at
     }
@@ -117,8 +119,9 @@ impl DeadLetterQueues {
 
     /// Objects if the message would overtake an earlier one.
     ///
-    /// The objection lapses if the change also requeues the nearest earlier message, which is judged in the same way.
-    /// It names the first one that is missing from `batch`, because the operator has to decide about that one.
+    /// The objection lapses if the change also requeues the nearest earlier message, which is
+    /// judged in the same way. It names the first one that is missing from `batch`, because the
+    /// operator has to decide about that one.
     pub fn objection(&self, dead_letter: Uuid, batch: &Batch) -> Option<Objection> {
         let requeue = *batch.get(&dead_letter)?;
         let &(queue, index) = self.places.get(&dead_letter)?;
@@ -130,7 +133,8 @@ impl DeadLetterQueues {
 
         let objection = |earlier: &StreamLetter, advice: &str| {
             let message = format!(
-                "it could run before an earlier message of its stream, which is still dead letter {}; {advice}",
+                "it could run before an earlier message of its stream, which is still dead letter \
+                 {}; {advice}",
                 earlier.dead_letter_id
             );
             Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
@@ -164,7 +168,8 @@ impl DeadLetterQueues {
     }
 }
 
-/// Sorts a queue by the best evidence that all of its messages have, and drops those whose place is unknown.
+/// Sorts a queue by the best evidence that all of its messages have, and drops those whose place is
+/// unknown.
 fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
     let sender = |letter: &StreamLetter| letter.origin.as_ref().map(|(service, _)| service.clone());
     let has_one_origin = letters

@@ -16,7 +16,8 @@ pub struct Facts {
     pub choice: Choice,
     /// The target table, or `None` if the source table is unknown.
     pub table: Option<WorkTable>,
-    /// The service does the replay, because only it can fully restore an inbox message (facts §3.6).
+    /// The service does the replay, because only it can fully restore an inbox message
+    /// (facts §3.6).
     pub handed_over: bool,
     /// The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
@@ -62,11 +63,13 @@ pub struct Details {
     pub held: Option<Holder>,
     /// The message is in the work table already.
     pub present: bool,
-    /// Its row is present only because the service refused the event and has not deleted the row yet (facts §4).
+    /// Its row is present only because the service refused the event and has not deleted the row
+    /// yet (facts §4).
     pub refused_row_remains: bool,
     /// The projection item that has the same stream, perspective and event.
     pub unique_holder: Option<Uuid>,
-    /// The work row as it was when one of our operations promoted it, unless the service had made up its columns.
+    /// The work row as it was when one of our operations promoted it, unless the service had made
+    /// up its columns.
     pub before: Option<BeforeImage>,
     /// Its schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
@@ -76,7 +79,8 @@ pub struct Details {
     pub event: Option<Event>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).
     pub saved_is_event: Option<bool>,
-    /// The body includes the message's hops, which give its scope, source and priority (facts §3.6).
+    /// The body includes the message's hops, which give its scope, source and priority
+    /// (facts §3.6).
     pub has_hops: bool,
     /// A recovery of this dead letter was started before, whether or not it finished.
     pub tried: bool,

@@ -1,6 +1,7 @@
 //! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
-/// The markers between actor and reason in a note that holds a message, each with its wording in reports.
+/// The markers between actor and reason in a note that holds a message, each with its wording in
+/// reports.
 const KEPT: [(&str, &str); 2] = [
     (": hold: ", "has held it since"),
     (": promote: ", "promoted it at"),
@@ -12,13 +13,15 @@ const RESERVED: &str = ": reserved for operation ";
 pub struct Holder {
     /// A sentence saying who holds the dead letter, since when and why.
     pub sentence: String,
-    /// The message was only promoted out of the way, to be replayed with others once the cause is fixed.
+    /// The message was only promoted out of the way, to be replayed with others once the cause is
+    /// fixed.
     pub promoted: bool,
     /// `dlq import` holds everything by default, so nobody has decided against this message.
     pub imported: bool,
 }
 
-/// Reads the holder from the notes. A reservation by an operation does not count, because it ends by itself.
+/// Reads the holder from the notes. A reservation by an operation does not count, because it ends
+/// by itself.
 pub fn held(notes: &str) -> Option<Holder> {
     let kept = |line: &str| KEPT.into_iter().find(|(mark, _)| line.contains(mark));
     let known = notes

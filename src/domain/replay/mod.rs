@@ -1,5 +1,5 @@
-//! The rules of replay: which dead letter an id means, who owns it, where it goes in its stream, what is lost, and the
-//! objections. [`crate::store::service::replay_facts`] supplies the facts.
+//! The rules of replay: which dead letter an id means, who owns it, where it goes in its stream,
+//! what is lost, and the objections. [`crate::store::service::replay_facts`] supplies the facts.
 
 pub mod choice;
 pub mod earlier;

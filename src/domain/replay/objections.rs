@@ -90,7 +90,8 @@ fn identity(facts: &Facts) -> Vec<Objection> {
             .map(|other| named(&other.letter))
             .collect();
         let message = format!(
-            "the message has other open dead letters, from which the service could run it again: {}",
+            "the message has other open dead letters, from which the service could run it again: \
+             {}",
             others.join(", ")
         );
         found.push(Objection::unless(
@@ -187,13 +188,15 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
 
 /// The newer dead letter that took over from this one and was recovered (facts §6.32).
 ///
-/// Before era E, both would be marked as recovered. Giving the older one up later does not change what happened.
+/// Before era E, both would be marked as recovered. Giving the older one up later does not change
+/// what happened.
 fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
     let superseded = facts.choice.chosen.superseded || rules.follows_message && facts.details.tried;
     facts.choice.recovered_since.filter(|_| superseded)
 }
 
-/// The objection to a message that was replayed before and left its table without a sign of failure.
+/// The objection to a message that was replayed before and left its table without a sign of
+/// failure.
 pub fn has_run(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
@@ -205,8 +208,8 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 
 /// Whether the message was replayed before and is gone without a sign of failure.
 ///
-/// The status is no guide: a sweep resets it to pending while the message waits, and the service then holds the dead
-/// letter once its tries are used up (facts §7).
+/// The status is no guide: a sweep resets it to pending while the message waits, and the service
+/// then holds the dead letter once its tries are used up (facts §7).
 fn was_requeued(facts: &Facts) -> bool {
     let choice = &facts.choice;
     let details = &facts.details;
@@ -221,7 +224,8 @@ fn may_have_run(facts: &Facts) -> bool {
     !facts.details.present && facts.evidence.completed != Some(false)
 }
 
-/// Reasons of messages that were never stored, so that their events are not in the event store (facts §6.34).
+/// Reasons of messages that were never stored, so that their events are not in the event store
+/// (facts §6.34).
 const NEVER_STORED: [FailureReason; 4] = [
     FailureReason::MIXED_STREAM_REFUSED,
     FailureReason::OUTBOX_STORE_FAILED,
@@ -263,7 +267,8 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
             ),
         };
         let message = format!(
-            "can't tell whether the message is an event, and {why}; {remedy} when the inbox contains another message of this type"
+            "can't tell whether the message is an event, and {why}; {remedy} when the inbox \
+             contains another message of this type"
         );
         found.push(Objection::new("service-only", message));
     } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
@@ -292,7 +297,8 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
             None => found.push(Objection::new("event-missing", "it has no event id")),
             Some(event) if details.event.is_none() => {
                 let message = format!(
-                    "event {event} is not in the event store, so the projection could never apply it"
+                    "event {event} is not in the event store, so the projection could never apply \
+                     it"
                 );
                 found.push(Objection::new("event-missing", message));
             }
@@ -307,7 +313,8 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     found
 }
 
-/// Objects if the chosen dead letter, or another that the replay would give up, may belong to another service.
+/// Objects if the chosen dead letter, or another that the replay would give up, may belong to
+/// another service.
 fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let candidates = std::iter::once(&facts.choice.chosen).chain(&facts.choice.others);
     candidates
@@ -316,7 +323,8 @@ fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
         .collect()
 }
 
-/// Objects to running or settling a dead letter that belongs to another service, or may if there are several.
+/// Objects to running or settling a dead letter that belongs to another service, or may if there
+/// are several.
 pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objection> {
     match candidate.owner {
         Owner::Own => None,
@@ -354,15 +362,16 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
         && may_have_run(facts)
     {
         let message = format!(
-            "its newer dead letter {newer} was requeued and the message is no longer in the {table}, \
-             so it has run or been deleted"
+            "its newer dead letter {newer} was requeued and the message is no longer in the \
+             {table}, so it has run or been deleted"
         );
         found.push(Objection::unless(AGAIN, "ran-since", message));
     }
     if facts.deaths >= rules.max_incarnations {
         let generation = &facts.choice.chosen.letter.generation;
         let message = format!(
-            "it failed {} times with the same error in generation {generation}, and will probably fail again",
+            "it failed {} times with the same error in generation {generation}, and will probably \
+             fail again",
             facts.deaths
         );
         found.push(Objection::unless(AGAIN, "died-again", message));
@@ -379,8 +388,8 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
             ),
             EVENT_FLAGS => (
                 "flags-lost",
-                "can't tell whether the event is ephemeral or collective, so it would be stored permanently as an \
-                 ordinary event",
+                "can't tell whether the event is ephemeral or collective, so it would be stored \
+                 permanently as an ordinary event",
             ),
             _ => (
                 "lossy",
@@ -410,8 +419,8 @@ pub fn overtaken(place: Place) -> Option<Objection> {
 
 /// Objects if a received event would be stored after later ones that wait in the inbox.
 ///
-/// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't help if the service
-/// requeues it, because the others will have run by its next scan.
+/// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't
+/// help if the service requeues it, because the others will have run by its next scan.
 pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
     let is_overtaken = later.waits_unsequenced || later.waits && handed_over;
     let message =
@@ -483,20 +492,25 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
                 && (facts.handed_over || !rules.follows_message) =>
         {
             sentences.push(
-                "it has no stream, so it won't be claimed while another instance owns any stream; if that \
-             continues, it will be deleted"
+                "it has no stream, so it won't be claimed while another instance owns any stream; \
+                 if that continues, it will be deleted"
                     .to_owned(),
             )
         }
         Some(WorkTable::Perspective) => {
             match details.cursor {
-                Cursor::Past => sentences
-                    .push("its projection is already past this event and will rewind to it".to_owned()),
-                Cursor::On => sentences.push("its projection's cursor is already at this event".to_owned()),
+                Cursor::Past => sentences.push(
+                    "its projection is already past this event and will rewind to it".to_owned(),
+                ),
+                Cursor::On => {
+                    sentences.push("its projection's cursor is already at this event".to_owned())
+                }
                 Cursor::Before | Cursor::Missing => {}
             }
             if details.event.is_some_and(|event| !event.stamped) {
-                sentences.push("the projection can't apply its event until the event is stamped".to_owned());
+                sentences.push(
+                    "the projection can't apply its event until the event is stamped".to_owned(),
+                );
             }
         }
         _ => {}
@@ -511,13 +525,14 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         && !rules.reset_observations
     {
         sentences.push(format!(
-            "it was seen {count} times, so the service may treat it as poison; `--reset-observations` \
-             resets the count"
+            "it was seen {count} times, so the service may treat it as poison; \
+             `--reset-observations` resets the count"
         ));
     }
     if !facts.choice.chosen.copies.is_empty() {
         sentences.push(format!(
-            "an unrecovered copy of this dead letter exists in {}, so a service that reads it may also run the message",
+            "an unrecovered copy of this dead letter exists in {}, so a service that reads it may \
+             also run the message",
             facts.choice.chosen.copies.join(", ")
         ));
     }

@@ -1,4 +1,5 @@
-//! Whether later messages of the stream ran while this one was dead. Claims nothing that is not proven.
+//! Whether later messages of the stream ran while this one was dead. Claims nothing that is not
+//! proven.
 
 use crate::domain::tables::WorkTable;
 
@@ -7,7 +8,8 @@ pub enum LaterRan {
     Yes,
     No,
     Unknown,
-    /// There is no order to break: no stream, or an inbox message that is a command or already stored (facts §4).
+    /// There is no order to break: no stream, or an inbox message that is a command or already
+    /// stored (facts §4).
     Unordered,
 }
 
@@ -45,7 +47,8 @@ pub struct LaterMessages {
     pub events: Option<LaterEvents>,
 }
 
-/// The events that follow a received event which has yet to be stored, and so has no version in its stream.
+/// The events that follow a received event which has yet to be stored, and so has no version in its
+/// stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaterEvents {
     /// One of them is in the event store.
@@ -54,7 +57,8 @@ pub struct LaterEvents {
     pub waits: bool,
     /// One that waits would be stored first, because no commit sequence says that it is later.
     pub waits_unsequenced: bool,
-    /// An earlier event was requeued, and its new arrival time is later than this one's original time.
+    /// An earlier event was requeued, and its new arrival time is later than this one's original
+    /// time.
     pub follows_requeued: bool,
 }
 
@@ -74,7 +78,8 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
         (WorkTable::Inbox, _) => match later.events {
             Some(events) if events.is_stored || later.follower_ran => (
                 LaterRan::Yes,
-                "a newer event of the stream is in the event store, and this one would be stored after it",
+                "a newer event of the stream is in the event store, and this one would be stored \
+                 after it",
             ),
             Some(_) => (
                 LaterRan::No,
@@ -109,25 +114,28 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
         ),
         (WorkTable::Outbox, _) if later.held => (
             LaterRan::Unknown,
-            "a newer row may have run, because it is leased by an instance that may no longer be live",
+            "a newer row may have run, because it is leased by an instance that may no longer be \
+             live",
         ),
         (WorkTable::Outbox, Some(_)) if later.mixed => (
             LaterRan::Unknown,
-            "no newer version in the event store has run, but the stream also has non-event messages, \
-             which leave no trace",
+            "no newer version in the event store has run, but the stream also has non-event \
+             messages, which leave no trace",
         ),
         (WorkTable::Outbox, Some(_)) if later.waits => (
             LaterRan::No,
-            "every newer version in the event store is still waiting or dead-lettered, and the stream \
-             shows no non-event messages",
+            "every newer version in the event store is still waiting or dead-lettered, and the \
+             stream shows no non-event messages",
         ),
         (WorkTable::Outbox, Some(_)) => (
             LaterRan::No,
-            "no newer version in the event store has run, and the stream shows no non-event messages",
+            "no newer version in the event store has run, and the stream shows no non-event \
+             messages",
         ),
         (WorkTable::Outbox, None) if later.waits => (
             LaterRan::Unknown,
-            "newer rows are waiting, but others may have run: processed rows are deleted, and its event is not in the event store",
+            "newer rows are waiting, but others may have run: processed rows are deleted, and its \
+             event is not in the event store",
         ),
         (WorkTable::Outbox, None) => (
             LaterRan::Unknown,

@@ -1,7 +1,7 @@
 //! Decides which service owns a dead letter. Replaying into the wrong service loses the message.
 //!
-//! A schema can hold another service's dead letters: era B keeps them all in `public`, and the migration out of there
-//! copied each into every schema (facts §0).
+//! A schema can hold another service's dead letters: era B keeps them all in `public`, and the
+//! migration out of there copied each into every schema (facts §0).
 
 /// The evidence of who owns a dead letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,8 +38,8 @@ impl Owner {
 impl Evidence {
     /// Returns the owner relative to `service`, and the reason.
     ///
-    /// Whoever dead-lettered the message decides. Traces only count if a single service has them, because several
-    /// services may know the same message.
+    /// Whoever dead-lettered the message decides. Traces only count if a single service has them,
+    /// because several services may know the same message.
     pub fn judge(&self, service: &str) -> (Owner, String) {
         match &self.promoted_in {
             Some(promoted) if promoted == service => {

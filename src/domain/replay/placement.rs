@@ -1,8 +1,8 @@
 //! Places a replayed outbox row between its waiting neighbours, by message id.
 //!
-//! Claims are ordered by `created_at` (facts §4). The time in a UUIDv7 is earlier, because ids are made before rows are
-//! stored, so using it could overtake a waiting predecessor (facts §6.23). Ids only decide which neighbours come before
-//! and after.
+//! Claims are ordered by `created_at` (facts §4). The time in a UUIDv7 is earlier, because ids are
+//! made before rows are stored, so using it could overtake a waiting predecessor (facts §6.23). Ids
+//! only decide which neighbours come before and after.
 
 use uuid::Uuid;
 
@@ -24,7 +24,8 @@ pub struct Neighbours {
     pub position_before: Option<i64>,
     /// Least stored position among rows with a greater id.
     pub position_after: Option<i64>,
-    /// The number of other dead letters that had positions between the message and the next waiting row.
+    /// The number of other dead letters that had positions between the message and the next waiting
+    /// row.
     pub dead_after: i64,
     /// Rows with equal times are claimed in id order (facts §4, era D).
     pub ties_by_id: bool,
@@ -40,7 +41,8 @@ pub struct Unplaced {
     pub neighbours: Neighbours,
 }
 
-/// A row's former place, which is free again. It outranks ids, because rows are not always stored in id order.
+/// A row's former place, which is free again. It outranks ids, because rows are not always stored
+/// in id order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FormerPlace {
     pub at: Instant,
@@ -49,8 +51,8 @@ pub struct FormerPlace {
 }
 
 impl FormerPlace {
-    /// Whether its position is ahead of a row that is earlier by both id and time. Such a row was requeued while its
-    /// stream was empty, and got a new position.
+    /// Whether its position is ahead of a row that is earlier by both id and time. Such a row was
+    /// requeued while its stream was empty, and got a new position.
     pub fn overtakes(self, waiting: &Neighbours) -> bool {
         self.position.is_some()
             && waiting.position_before > self.position
@@ -114,11 +116,12 @@ impl Place {
     }
 }
 
-/// A place and the position to store. The position is `None` if the schema has none or the service's default is right.
+/// A place and the position to store. The position is `None` if the schema has none or the
+/// service's default is right.
 pub type Placed = (Place, Option<i64>);
 
-/// Places the messages of one stream, which must be sorted by id. Each one leaves room for the later ones, and then
-/// counts as their waiting neighbour.
+/// Places the messages of one stream, which must be sorted by id. Each one leaves room for the
+/// later ones, and then counts as their waiting neighbour.
 pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
     let mut places: Vec<Placed> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
@@ -203,8 +206,8 @@ impl Gap {
 
     /// Finds the microsecond in the gap that is nearest to `wanted`.
     ///
-    /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only used if the message
-    /// had it before or nothing else is left.
+    /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only
+    /// used if the message had it before or nothing else is left.
     fn nearest(self, wanted: Instant) -> Option<Place> {
         // Nothing is later than infinity, and nothing earlier than minus infinity.
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
@@ -449,8 +452,8 @@ mod tests {
     }
 
     proptest! {
-        /// Each message comes after every waiting row and message with a smaller id, and, unless it is at
-        /// the tail, before every waiting row with a greater one.
+        /// Each message comes after every waiting row and message with a smaller id, and, unless it
+        /// is at the tail, before every waiting row with a greater one.
         #[test]
         fn a_place_is_inside_its_gap(
             waiting in proptest::collection::vec((0_u64..40, 0_i64..60), 0..8),

@@ -13,8 +13,8 @@ pub struct Restoration {
     pub lost: Vec<&'static str>,
 }
 
-/// The name in [`Restoration::lost`] for flags that decide how a received event is stored, for example as an ephemeral
-/// one (facts §4).
+/// The name in [`Restoration::lost`] for flags that decide how a received event is stored, for
+/// example as an ephemeral one (facts §4).
 pub const EVENT_FLAGS: &str = "event_flags";
 
 /// Columns that get the values of a new message if they cannot be restored.
@@ -35,7 +35,8 @@ impl Restoration {
     }
 }
 
-/// Works out which columns can be restored. `has_column` says whether the message's work table has a column.
+/// Works out which columns can be restored. `has_column` says whether the message's work table has
+/// a column.
 pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restoration {
     let details = &facts.details;
     let mut lost = Vec::new();

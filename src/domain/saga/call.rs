@@ -23,7 +23,8 @@ pub struct Call {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Callee {
-    /// One statement; `$1` is the saga's id as text, `$2` the key of a repair, `$3` the saga's version.
+    /// One statement; `$1` is the saga's id as text, `$2` the key of a repair, `$3` the saga's
+    /// version.
     Sql(String),
     /// A program and its arguments, run without a shell.
     Command(Vec<String>),
@@ -46,7 +47,8 @@ pub enum InvalidArgument {
     Nul,
 }
 
-/// Fills in a command's arguments for one saga. `places` holds further placeholders, such as [`REPAIR_KEY`].
+/// Fills in a command's arguments for one saga. `places` holds further placeholders, such as
+/// [`REPAIR_KEY`].
 ///
 /// Fails if whizbang could misread the id.
 pub fn arguments(
@@ -66,7 +68,8 @@ pub fn arguments(
         .collect())
 }
 
-/// Replaces the placeholders. Inserted values are not scanned again, because they may look like placeholders.
+/// Replaces the placeholders. Inserted values are not scanned again, because they may look like
+/// placeholders.
 fn fill(argument: &str, places: &[(&str, &str)]) -> String {
     let Some(((place, value), others)) = places.split_first() else {
         return argument.to_owned();
@@ -123,8 +126,8 @@ impl Answer {
         }
     }
 
-    /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also returns the whole object
-    /// if it is valid.
+    /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also
+    /// returns the whole object if it is valid.
     pub fn of_json(text: &str) -> (Self, Option<Value>) {
         let unknown = |why: &str| (Self::Unknown(why.to_owned()), None);
         let Ok(value) = serde_json::from_str::<Value>(text) else {

@@ -1,5 +1,5 @@
-//! Guards against replaying messages of sagas that have ended or are compensating: nobody expects their effects any
-//! more.
+//! Guards against replaying messages of sagas that have ended or are compensating: nobody expects
+//! their effects any more.
 
 use super::Standing;
 use crate::domain::change::{Objection, Planned};

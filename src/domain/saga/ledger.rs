@@ -1,4 +1,5 @@
-//! Compares sagas with a provider's report to find missing, orphaned, duplicate and different payments.
+//! Compares sagas with a provider's report to find missing, orphaned, duplicate and different
+//! payments.
 //!
 //! Sums are exact. Changes made after the report do not count as differences.
 
@@ -128,7 +129,8 @@ impl Ledger {
         };
         let standing = definition.standing(saga);
         let nothing = Amount::ZERO;
-        // A saga that is still running, or whose outcome is unknown, may or may not have captured the money.
+        // A saga that is still running, or whose outcome is unknown, may or may not have captured
+        // the money.
         let expected: Vec<Amount> = match (standing, saga.amount) {
             (Standing::Failed, _) => vec![nothing],
             (Standing::Succeeded, Some(amount)) => vec![amount],
@@ -176,7 +178,8 @@ impl Ledger {
         })
     }
 
-    /// The entries left over after all sagas were compared. Fails if they show that the report itself is at fault.
+    /// The entries left over after all sagas were compared. Fails if they show that the report
+    /// itself is at fault.
     pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
         if let Some((line, key)) = self
             .booked
@@ -206,7 +209,8 @@ impl Ledger {
 }
 
 impl ReportEntry {
-    /// Whether more than the saga's amount was taken. Money in another currency counts only on top of the full amount.
+    /// Whether more than the saga's amount was taken. Money in another currency counts only on top
+    /// of the full amount.
     fn exceeds(&self, saga: &Saga) -> bool {
         let amount = saga.amount.unwrap_or(Amount::ZERO);
         let mut own = Some(Amount::ZERO);

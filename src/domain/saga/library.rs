@@ -1,6 +1,7 @@
 //! The built-in mapping for the library's own sagas (package Whizbang.Sagas, facts §1.15).
 //!
-//! Such a saga is a fan-out of items. A watchdog completes it, or gives up if its items stop moving.
+//! Such a saga is a fan-out of items. A watchdog completes it, or gives up if its items stop
+//! moving.
 
 use std::time::Duration;
 
@@ -10,12 +11,14 @@ use super::{Definition, Messages, Saga};
 use crate::domain::tools::instant::Instant;
 
 pub const ABANDONED: &str = "Abandoned";
-/// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql repeat it.
+/// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql
+/// repeat it.
 pub const TICK: &str = "SagaCompletionWatchdogTickEvent";
-/// A working watchdog ends a saga without progress sooner: its ticks are at most 30 minutes apart, and it gives up 7
-/// minutes after the first that finds nothing new.
+/// A working watchdog ends a saga without progress sooner: its ticks are at most 30 minutes apart,
+/// and it gives up 7 minutes after the first that finds nothing new.
 const NO_PROGRESS: Duration = Duration::from_secs(45 * 60);
-/// A tick is in neither the outbox nor the inbox while the broker delivers it, so the library waits this long too.
+/// A tick is in neither the outbox nor the inbox while the broker delivers it, so the library waits
+/// this long too.
 const UNWATCHED: Duration = Duration::from_secs(5 * 60);
 
 impl Definition {
@@ -73,15 +76,19 @@ fn is_watched(saga: &Saga) -> bool {
 /// What to do about a stuck saga.
 pub fn next_step(saga: &Saga) -> &'static str {
     if saga.state.as_deref() == Some(ABANDONED) {
-        "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; whizbang can't re-drive a saga."
+        "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; \
+         whizbang can't re-drive a saga."
     } else if is_watched(saga) {
-        "Its watchdog should have ended it by now. Check whether its messages or the watchdog's tick are blocked."
+        "Its watchdog should have ended it by now. Check whether its messages or the watchdog's \
+         tick are blocked."
     } else {
-        "If it has dead letters, replay them. If not, enable the library's watchdog sweep in the service's code, which schedules a new tick."
+        "If it has dead letters, replay them. If not, enable the library's watchdog sweep in the \
+         service's code, which schedules a new tick."
     }
 }
 
-/// The number of a saga's items in each state. An item that hasn't started has no row, and is only in the total.
+/// The number of a saga's items in each state. An item that hasn't started has no row, and is only
+/// in the total.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Progress {
     pub total: i64,

@@ -1,7 +1,8 @@
 //! Sagas: their configured definition and their progress.
 //!
-//! A service keeps sagas in its own tables, so everything comes from a query, which is configured or built in. Only the
-//! id column is required, and whatever depends on a missing column is unknown.
+//! A service keeps sagas in its own tables, so everything comes from a query, which is configured
+//! or built in. Only the id column is required, and whatever depends on a missing column is
+//! unknown.
 
 pub mod call;
 pub mod closed;
@@ -27,7 +28,8 @@ pub use self::row::{Row, Saga};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Definition {
     pub name: String,
-    /// The query that returns one row per saga. For the library's sagas, it is empty until their tables are found.
+    /// The query that returns one row per saga. For the library's sagas, it is empty until their
+    /// tables are found.
     pub query: String,
     /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
@@ -55,7 +57,8 @@ pub struct Definition {
     pub probes: Vec<Probe>,
     /// How to repair an overdue saga. `None` uses the policy of the invariants that it violates.
     pub repair: Option<RepairPolicy>,
-    /// How long a saga is left alone after its deadline, and how long a repair may take to show its effect.
+    /// How long a saga is left alone after its deadline, and how long a repair may take to show its
+    /// effect.
     pub settle: Duration,
     /// The call that undoes a saga.
     pub compensate: Option<Call>,
@@ -145,7 +148,8 @@ impl fmt::Display for Standing {
 impl Definition {
     /// Classifies a saga.
     ///
-    /// The row's `terminal` column overrides the list of terminal states, but a failed compensation is never terminal.
+    /// The row's `terminal` column overrides the list of terminal states, but a failed compensation
+    /// is never terminal.
     pub fn standing(&self, saga: &Saga) -> Standing {
         let state = saga.state.as_deref();
         let is_in = |states: &[String]| {

@@ -47,7 +47,8 @@ impl Saga {
         }
     }
 
-    /// Reads a row, or returns `None` if it has no `saga_id` column. A null id only marks this one row as odd.
+    /// Reads a row, or returns `None` if it has no `saga_id` column. A null id only marks this one
+    /// row as odd.
     pub fn read(mut row: Row) -> Option<Self> {
         let saga_id = row.remove("saga_id")?.unwrap_or_default();
         let mut odd = Vec::new();

@@ -18,7 +18,8 @@ pub struct Step {
 }
 
 impl Step {
-    /// Reads the columns `step`, `done`, `state` and `at`, or returns `None` if the row names no step.
+    /// Reads the columns `step`, `done`, `state` and `at`, or returns `None` if the row names no
+    /// step.
     ///
     /// Without a `done` column the step counts as done.
     pub fn read(mut row: Row) -> Option<Self> {

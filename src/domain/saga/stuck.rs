@@ -1,6 +1,7 @@
 //! Detects stuck sagas with three independent tests.
 //!
-//! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that moves is not stuck.
+//! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that
+//! moves is not stuck.
 
 use super::{Definition, Saga, Standing};
 use crate::domain::tools::duration::coarse;
@@ -9,7 +10,8 @@ use crate::domain::tools::instant::Instant;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Test {
-    /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to make progress.
+    /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to
+    /// make progress.
     Age,
     /// The saga has made no progress for too long.
     Progress,

@@ -37,7 +37,8 @@ impl<'a> Exception<'a> {
         }
     }
 
-    /// Up to `limit` of the innermost application methods, or of any methods if the application has no frames.
+    /// Up to `limit` of the innermost application methods, or of any methods if the application has
+    /// no frames.
     pub(super) fn frames(&self, limit: usize) -> Vec<String> {
         let all = || self.trace.lines().filter_map(method);
         let own: Vec<String> = all()
@@ -205,7 +206,8 @@ fn method(line: &str) -> Option<String> {
     }
 }
 
-/// Restores the source names of async methods and lambdas: `Type.<Method>d__5.MoveNext` becomes `Type.Method`.
+/// Restores the source names of async methods and lambdas: `Type.<Method>d__5.MoveNext` becomes
+/// `Type.Method`.
 ///
 /// Closure numbers are dropped, because they change with unrelated code.
 fn demangled(name: &str) -> String {
@@ -236,7 +238,11 @@ mod tests {
 
     #[test]
     fn the_innermost_exception_and_all_frames_from_the_inside_out() {
-        let text = "Shop.OuterException: outer\n ---> Shop.MiddleException: middle\n ---> Npgsql.PostgresException (0x80004005): 23505: duplicate\n\nDETAIL: hidden\n   at Npgsql.Reader.Read()\n   --- End of inner exception stack trace ---\n   at Shop.Repo.Save(Order o) in /src/Repo.cs:line 5\n   --- End of inner exception stack trace ---\n   at Shop.Handler.Handle()";
+        let text = "Shop.OuterException: outer\n ---> Shop.MiddleException: middle\n ---> \
+                    Npgsql.PostgresException (0x80004005): 23505: duplicate\n\n\
+                    DETAIL: hidden\n   at Npgsql.Reader.Read()\n   --- End of inner exception \
+                    stack trace ---\n   at Shop.Repo.Save(Order o) in /src/Repo.cs:line 5\n   --- \
+                    End of inner exception stack trace ---\n   at Shop.Handler.Handle()";
         let exception = Exception::parse(text);
         assert_eq!(exception.kind, Some("Npgsql.PostgresException"));
         assert_eq!(exception.message, "23505: duplicate\n\nDETAIL: hidden");
@@ -285,7 +291,9 @@ mod tests {
 
     #[test]
     fn aggregates_and_arrows_on_one_line_are_followed() {
-        let aggregate = "System.AggregateException: One or more errors occurred.\n ---> (Inner Exception #0) Shop.StockException: none left\n   at Shop.Stock.Take()<---\n";
+        let aggregate = "System.AggregateException: One or more errors occurred.\n ---> (Inner \
+                         Exception #0) Shop.StockException: none left\n   at \
+                         Shop.Stock.Take()<---\n";
         assert_eq!(
             Exception::parse(aggregate).kind,
             Some("Shop.StockException")
@@ -296,7 +304,8 @@ mod tests {
 
     #[test]
     fn frames_of_the_framework_count_only_where_there_are_no_others() {
-        let text = "System.Exception: x\n   at System.IO.File.Open(String path)\n   at Whizbang.Core.Worker.Run()";
+        let text = "System.Exception: x\n   at System.IO.File.Open(String path)\n   at \
+                    Whizbang.Core.Worker.Run()";
         assert_eq!(
             Exception::parse(text).frames(3),
             ["System.IO.File.Open", "Whizbang.Core.Worker.Run"]

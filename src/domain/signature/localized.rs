@@ -1,12 +1,13 @@
 //! The parts of a stack trace that .NET translates.
 //!
-//! Each test is strict about layout, so that a line of an English message is not mistaken for a translated one.
+//! Each test is strict about layout, so that a line of an English message is not mistaken for a
+//! translated one.
 
 /// .NET indents frames and the end of an inner exception by exactly this.
 const INDENT: &str = "   ";
 
-/// The word `at` in Czech, German, Spanish, French, Italian, Japanese, Korean, Polish, Portuguese, Russian, Turkish,
-/// and Simplified and Traditional Chinese.
+/// The word `at` in Czech, German, Spanish, French, Italian, Japanese, Korean, Polish, Portuguese,
+/// Russian, Turkish, and Simplified and Traditional Chinese.
 const AT: [&str; 13] = [
     "v", "bei", "en", "à", "in", "場所", "위치:", "w", "em", "в", "konum:", "在", "於",
 ];
@@ -24,7 +25,8 @@ pub(super) fn method(line: &str) -> Option<&str> {
         return None;
     }
     let name = &call[..call.find(['(', '['])?];
-    // Italian `in` is also an English word, so it takes a qualified name to tell a frame from a sentence.
+    // Italian `in` is also an English word, so it takes a qualified name to tell a frame from a
+    // sentence.
     let is_method = !name.is_empty() && !name.contains(' ') && (word != "in" || name.contains('.'));
     is_method.then_some(name)
 }
@@ -58,7 +60,8 @@ pub(super) fn label_length(text: &str) -> usize {
             .len()
 }
 
-/// Whether a character is Chinese, Japanese or Korean. These languages put no space around a quotation.
+/// Whether a character is Chinese, Japanese or Korean. These languages put no space around a
+/// quotation.
 pub(super) fn is_east_asian(c: char) -> bool {
     matches!(c, '\u{3005}'..='\u{3007}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7af}')
 }
@@ -67,7 +70,8 @@ pub(super) fn is_east_asian(c: char) -> bool {
 mod tests {
     use crate::domain::signature::{exceptions, normalized, signature};
 
-    /// The word before a frame, the end of an inner exception, and a message with a name in place of `{}`.
+    /// The word before a frame, the end of an inner exception, and a message with a name in place
+    /// of `{}`.
     const LANGUAGES: [(&str, &str, &str); 14] = [
         (
             "at",
@@ -139,8 +143,9 @@ mod tests {
             let text = |name: &str, method: &str| {
                 let message = message.replace("{}", name);
                 format!(
-                    "A.OuterException: x ---> A.LockedException: {message}\r\n   {at} A.B.{method}(Int32 n)\r\n   \
-                     --- {end} ---\r\n   {at} A.C.Run()\r\n ---> A.OtherException: y"
+                    "A.OuterException: x ---> A.LockedException: {message}\r\n   {at} \
+                     A.B.{method}(Int32 n)\r\n   --- {end} ---\r\n   {at} A.C.Run()\r\n ---> \
+                     A.OtherException: y"
                 )
             };
             let first = text("Erika Beispiel", "<Book>d__4.MoveNext");

@@ -1,7 +1,7 @@
 //! Error signatures: one short value for .NET errors that differ only in ids, numbers and names.
 //!
-//! Signatures are stored in reports and audit records, so a change to those of English errors needs a new
-//! [`VERSION`]. The tests pin the values.
+//! Signatures are stored in reports and audit records, so a change to those of English errors needs
+//! a new [`VERSION`]. The tests pin the values.
 
 mod exception;
 mod localized;
@@ -33,8 +33,9 @@ pub struct ErrorSignature(u64);
 
 /// Computes the signature of an error text, or `None` if the text is blank.
 ///
-/// It covers the innermost exception's type and scrubbed message, and the three innermost application frames. If the
-/// text quotes a row's last error, only that counts, so that a work row and its dead letter agree.
+/// It covers the innermost exception's type and scrubbed message, and the three innermost
+/// application frames. If the text quotes a row's last error, only that counts, so that a work row
+/// and its dead letter agree.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
     let window = window(last_error(text));
     let exception = Exception::parse(&window);
@@ -57,13 +58,14 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
     Some(ErrorSignature(u64::from_be_bytes(first)))
 }
 
-/// The readable part of the signature: the type and up to 400 characters of the scrubbed message, on one line. It is
-/// empty for blank text, and is not escaped for a terminal.
+/// The readable part of the signature: the type and up to 400 characters of the scrubbed message,
+/// on one line. It is empty for blank text, and is not escaped for a terminal.
 pub fn normalized(text: &str) -> String {
     headline(&Exception::parse(&window(last_error(text))))
 }
 
-/// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be grouped.
+/// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be
+/// grouped.
 pub fn masked(sentence: &str) -> String {
     scrub::scrub(sentence)
 }
@@ -75,7 +77,8 @@ pub fn exception_type(text: &str) -> Option<String> {
         .map(str::to_owned)
 }
 
-/// The type and message of each exception, innermost first. Text that is not an exception is one message without a type.
+/// The type and message of each exception, innermost first. Text that is not an exception is one
+/// message without a type.
 pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
     exception::chain(beginning(last_error(text)))
         .into_iter()
@@ -102,7 +105,8 @@ fn last_error(text: &str) -> &str {
         .filter_map(|separator| text.rfind(separator).map(|at| at + separator.len()))
         .max();
     let rest = last.map_or(text, |at| &text[at..]);
-    // If the row had no error, nothing follows the separator, and only the worker's own text is left.
+    // If the row had no error, nothing follows the separator, and only the worker's own text is
+    // left.
     if rest.trim().is_empty() { text } else { rest }
 }
 

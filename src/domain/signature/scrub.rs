@@ -25,8 +25,9 @@ const QUOTES: [(char, &[char]); 11] = [
     ('『', &['』']),
 ];
 
-/// Returns the message on one line. Numbers and ids become `<n>` or `<id>`. Quoted text, URLs, network addresses, paths
-/// and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>` and `<email>`.
+/// Returns the message on one line. Numbers and ids become `<n>` or `<id>`. Quoted text, URLs,
+/// network addresses, paths and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>`
+/// and `<email>`.
 pub(super) fn scrub(message: &str) -> String {
     let chars: Vec<char> = message.chars().take(LOOKED_AT).collect();
     let mut result = String::new();
@@ -110,8 +111,8 @@ fn is_delimiter(c: char) -> bool {
                 .any(|(open, close)| *open == c || close.contains(&c)))
 }
 
-/// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because it may contain `=`
-/// and `;`. Commas between digits and inner apostrophes do not end a word.
+/// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because
+/// it may contain `=` and `;`. Commas between digits and inner apostrophes do not end a word.
 fn end_of_word(chars: &[char], start: usize) -> usize {
     let mut end = start;
     let mut address = false;

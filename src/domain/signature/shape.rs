@@ -1,18 +1,21 @@
 //! Saves work on error texts that differ only in numbers and ids.
 //!
-//! In an outage most errors are alike but not equal. Texts of one shape have the same signature and the same verdict
-//! under the built-in rules, so only the first has to be parsed. A new rule that reads a number must keep it here.
+//! In an outage most errors are alike but not equal. Texts of one shape have the same signature and
+//! the same verdict under the built-in rules, so only the first has to be parsed. A new rule that
+//! reads a number must keep it here.
 
 use std::collections::BTreeMap;
 
-/// Only this many bytes are blanked, because a message is cut off after as many characters, even within an id.
+/// Only this many bytes are blanked, because a message is cut off after as many characters, even
+/// within an id.
 const BLANKED: usize = super::scrub::LOOKED_AT;
 const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
 /// How much memory a cache may use, and what an entry takes besides its text.
 const BUDGET: usize = 8 << 20;
 const ENTRY: usize = 200;
 
-/// Remembers a value for each shape of error text and `Context`, which is whatever else the value depends on.
+/// Remembers a value for each shape of error text and `Context`, which is whatever else the value
+/// depends on.
 pub struct ShapeCache<Context, Value> {
     values: BTreeMap<(String, Context), Value>,
     bytes: usize,
@@ -65,7 +68,8 @@ fn shape(text: &str) -> String {
     shape
 }
 
-/// Appends a word, with zeros for its value if it is like `12`, `(12),` or `order='12'`. The length stays the same.
+/// Appends a word, with zeros for its value if it is like `12`, `(12),` or `order='12'`. The length
+/// stays the same.
 fn push_blanked(word: &str, shape: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
         return shape.push_str(word);
@@ -132,10 +136,14 @@ mod tests {
     }
 
     /// What the rules look for, separated by `|`.
-    const FRAGMENTS: &str = "Npgsql.PostgresException: |Npgsql.PostgresException (0x80004005): |A.TimeoutException: |\
-        System.Net.WebException: |System.Net.Http.HttpRequestException: |Shop.Error|status |statuscode=|http/|http |\
-         not found|net_http_message_not_success_statuscode, |timed out|, last error: | ---> |\n ---> |\n   at |\n   bei |\
-        \n|\r\n|(Inner Exception #|(内部例外 |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
+    const FRAGMENTS: &str = "Npgsql.PostgresException: |Npgsql.PostgresException (0x80004005): \
+                             |A.TimeoutException: |System.Net.WebException: \
+                             |System.Net.Http.HttpRequestException: |Shop.Error|status \
+                             |statuscode=|http/|http |not \
+                             found|net_http_message_not_success_statuscode, |timed out|, last \
+                             error: | ---> |\n ---> |\n   at |\n   bei |\n|\r\n\
+                             |(Inner Exception #|(内部例外 |: \
+                             |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
 
     fn error_text() -> impl Strategy<Value = String> {
         let number = prop_oneof![

@@ -4,7 +4,16 @@ use proptest::prelude::*;
 
 use super::*;
 
-const TRACE: &str = "System.InvalidOperationException: handler failed for order 17\n ---> Shop.Stock.OutOfStockException: item 'A-1' of order 01980c7e-3f5a-7c11-8a2b-0123456789ab is gone\n   at Shop.Stock.Reservation.TakeAsync(String sku, Int32 count) in /src/Shop/Reservation.cs:line 88\n   at System.Runtime.CompilerServices.TaskAwaiter.ThrowForNonSuccess(Task task)\n   at Shop.Orders.PlaceHandler.HandleAsync(PlaceOrder message) in /src/Shop/PlaceHandler.cs:line 31\n   --- End of inner exception stack trace ---\n   at Shop.Pipeline.Invoke(Func`1 next)\n   at Whizbang.Core.Workers.InboxWorker.RunAsync()";
+const TRACE: &str = "System.InvalidOperationException: handler failed for order 17\n ---> \
+                     Shop.Stock.OutOfStockException: item 'A-1' of order \
+                     01980c7e-3f5a-7c11-8a2b-0123456789ab is gone\n   at \
+                     Shop.Stock.Reservation.TakeAsync(String sku, Int32 count) in \
+                     /src/Shop/Reservation.cs:line 88\n   at \
+                     System.Runtime.CompilerServices.TaskAwaiter.ThrowForNonSuccess(Task task)\n   \
+                     at Shop.Orders.PlaceHandler.HandleAsync(PlaceOrder message) in \
+                     /src/Shop/PlaceHandler.cs:line 31\n   --- End of inner exception stack trace \
+                     ---\n   at Shop.Pipeline.Invoke(Func`1 next)\n   at \
+                     Whizbang.Core.Workers.InboxWorker.RunAsync()";
 
 fn of(text: &str) -> String {
     signature(text)
@@ -23,7 +32,8 @@ fn pinned_values_of_version_1() {
             "1ea63975c9bc7837",
         ),
         (
-            "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique constraint \"uq\"",
+            "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
+             constraint \"uq\"",
             "85844c3918b88003",
         ),
         ("接続できません: 10.0.0.7:5432", "75fd4b435438f181"),

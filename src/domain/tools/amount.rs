@@ -28,8 +28,8 @@ impl Amount {
         scale: 0,
     };
 
-    /// The sum, with as many decimal places as the more precise of the two. Returns `None` on overflow, at about 38
-    /// digits.
+    /// The sum, with as many decimal places as the more precise of the two. Returns `None` on
+    /// overflow, at about 38 digits.
     pub fn checked_add(self, other: Self) -> Option<Self> {
         let scale = self.scale.max(other.scale);
         let digits = self.at(scale)?.checked_add(other.at(scale)?)?;

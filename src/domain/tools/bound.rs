@@ -1,5 +1,5 @@
-//! An age limit as the user typed it: a time, or a duration before now. It is resolved by the server's clock, because
-//! the rows' times come from there and this machine's clock may be wrong.
+//! An age limit as the user typed it: a time, or a duration before now. It is resolved by the
+//! server's clock, because the rows' times come from there and this machine's clock may be wrong.
 
 use std::cell::OnceCell;
 
@@ -43,12 +43,14 @@ impl Bound {
         }
     }
 
-    /// Resolves the bound on the first call and keeps the result, so that all pages and services agree.
+    /// Resolves the bound on the first call and keeps the result, so that all pages and services
+    /// agree.
     pub fn fix(&self, now: Instant) -> Instant {
         *self.at.get_or_init(|| self.typed.nearest(now))
     }
 
-    /// Says how a local time was understood; `None` for a text that means the same in every time zone.
+    /// Says how a local time was understood; `None` for a text that means the same in every time
+    /// zone.
     pub fn local_time_note(&self) -> Option<String> {
         let at = self
             .at

@@ -35,7 +35,8 @@ impl Cursor {
     }
 }
 
-/// Percent-encodes the bytes that a shell might interpret. Perspective and schema names can contain anything.
+/// Percent-encodes the bytes that a shell might interpret. Perspective and schema names can contain
+/// anything.
 fn escape(part: &str) -> String {
     let mut escaped = String::with_capacity(part.len());
     for c in part.chars() {

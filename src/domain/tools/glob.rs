@@ -50,7 +50,8 @@ impl Glob {
         like
     }
 
-    /// Returns this pattern and, if it has no wildcards, variants that match qualified .NET type names.
+    /// Returns this pattern and, if it has no wildcards, variants that match qualified .NET type
+    /// names.
     ///
     /// `OrderPlaced` then also matches `Shop.Orders.OrderPlaced, Shop`.
     pub fn with_last_parts(&self) -> Vec<Self> {
@@ -83,7 +84,8 @@ impl Glob {
 
     /// Whether the whole `text` matches, as `LIKE` would say.
     pub fn matches(&self, text: &str) -> bool {
-        // On a mismatch it is enough to let the last `*` take one more character, so no deeper backtracking is needed.
+        // On a mismatch it is enough to let the last `*` take one more character, so no deeper
+        // backtracking is needed.
         let mut token = 0;
         let mut rest = text;
         let mut retry: Option<(usize, &str)> = None;

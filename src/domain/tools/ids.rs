@@ -57,7 +57,8 @@ impl ShortId {
         (is_hex && is_short && !word.starts_with('-')).then_some(Self { digits })
     }
 
-    /// The `LIKE` patterns for a UUID in its usual spelling that begins, or ends, with these digits.
+    /// The `LIKE` patterns for a UUID in its usual spelling that begins, or ends, with these
+    /// digits.
     pub fn patterns(&self) -> [String; 2] {
         let digits = &self.digits;
         [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {

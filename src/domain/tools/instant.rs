@@ -1,7 +1,9 @@
-//! A point in time as PostgreSQL keeps it, with both infinities and years that no date library holds.
+//! A point in time as PostgreSQL keeps it, with both infinities and years that no date library
+//! holds.
 //!
-//! `chrono` is the calendar. Its years end before PostgreSQL's do, so dates are shifted by whole cycles of 400 years,
-//! after which the calendar repeats. This module has no clock: callers pass the present moment in.
+//! `chrono` is the calendar. Its years end before PostgreSQL's do, so dates are shifted by whole
+//! cycles of 400 years, after which the calendar repeats. This module has no clock: callers pass
+//! the present moment in.
 
 use std::fmt;
 use std::time::Duration;
@@ -19,10 +21,11 @@ const PG_EPOCH_YEAR: i64 = 2000;
 const CYCLE_YEARS: i64 = 400;
 const CYCLE_MICROS: i64 = 146_097 * 86_400 * 1_000_000;
 
-/// A finite time. Opaque, so that no one confuses the two epochs; make one with [`Instant::from_pg_micros`]
-/// or [`Instant::from_unix_micros`].
+/// A finite time. Opaque, so that no one confuses the two epochs; make one with
+/// [`Instant::from_pg_micros`] or [`Instant::from_unix_micros`].
 ///
-/// It counts from 2000-01-01 because PostgreSQL's last year, 294276, does not fit in microseconds since 1970.
+/// It counts from 2000-01-01 because PostgreSQL's last year, 294276, does not fit in microseconds
+/// since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Micros(i64);
 
@@ -35,7 +38,8 @@ pub enum Instant {
 }
 
 impl Instant {
-    /// Reads PostgreSQL's binary form: microseconds since 2000-01-01 UTC, the extremes being the infinities.
+    /// Reads PostgreSQL's binary form: microseconds since 2000-01-01 UTC, the extremes being the
+    /// infinities.
     pub const fn from_pg_micros(micros: i64) -> Self {
         match micros {
             i64::MIN => Self::NegInfinity,
@@ -58,7 +62,8 @@ impl Instant {
         Self::finite(micros.saturating_sub(PG_EPOCH_UNIX_MICROS))
     }
 
-    /// A time in UTC. The year 0 is 1 BC. Returns `None` for a date that does not exist or does not fit.
+    /// A time in UTC. The year 0 is 1 BC. Returns `None` for a date that does not exist or does not
+    /// fit.
     pub fn from_date(year: i64, month: u32, day: u32, time: NaiveTime) -> Option<Self> {
         let cycles = year.checked_sub(PG_EPOCH_YEAR)?.div_euclid(CYCLE_YEARS);
         let date =
@@ -78,10 +83,12 @@ impl Instant {
         }
     }
 
-    /// `2026-11-30T19:18:06.000123Z`: UTC, always six digits, so that texts of four-digit years sort as times.
+    /// `2026-11-30T19:18:06.000123Z`: UTC, always six digits, so that texts of four-digit years
+    /// sort as times.
     ///
-    /// The infinities are `infinity` and `-infinity`. Years outside 0000..=9999 take the expanded form of
-    /// ISO 8601, sign and six digits, where the year before 0001 is 0000: `+294276-12-31T..`, `-004713-11-24T..`.
+    /// The infinities are `infinity` and `-infinity`. Years outside 0000..=9999 take the expanded
+    /// form of ISO 8601, sign and six digits, where the year before 0001 is 0000:
+    /// `+294276-12-31T..`, `-004713-11-24T..`.
     pub fn rfc3339(self) -> String {
         self.to_string()
     }
@@ -94,7 +101,8 @@ impl Instant {
         )
     }
 
-    /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999 stay in UTC.
+    /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999
+    /// stay in UTC.
     pub fn rfc3339_local(self) -> String {
         match self.chrono() {
             Some(time) => time
@@ -104,7 +112,8 @@ impl Instant {
         }
     }
 
-    /// `3m 20s ago`, `in 2h`, `now`; `never` for infinity. Two units at most, one where the first is 10 or more.
+    /// `3m 20s ago`, `in 2h`, `now`; `never` for infinity. Two units at most, one where the first
+    /// is 10 or more.
     pub fn relative_to(self, now: Self) -> String {
         match (self, now) {
             (Self::Infinity, _) => "never".to_owned(),
@@ -125,7 +134,8 @@ impl Instant {
         }
     }
 
-    /// Like [`Instant::relative_to`], for past events. Infinity makes no sense there, so it is printed literally.
+    /// Like [`Instant::relative_to`], for past events. Infinity makes no sense there, so it is
+    /// printed literally.
     pub fn ago(self, now: Self) -> String {
         if self == Self::Infinity {
             self.rfc3339()

@@ -1,6 +1,7 @@
 //! Compares two JSON documents, ignoring key order.
 //!
-//! The originals are compared and redacted copies are shown, so a changed secret is reported but not printed.
+//! The originals are compared and redacted copies are shown, so a changed secret is reported but
+//! not printed.
 
 use serde_json::{Map, Number, Value};
 
@@ -210,7 +211,8 @@ fn same(left: &Value, right: &Value) -> bool {
     }
 }
 
-/// Numbers are kept as they were written, so `1.0`, `1` and `10e-1` have to be compared by their value.
+/// Numbers are kept as they were written, so `1.0`, `1` and `10e-1` have to be compared by their
+/// value.
 fn same_number(left: &Number, right: &Number) -> bool {
     let left = left.to_string();
     let right = right.to_string();

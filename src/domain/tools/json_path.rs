@@ -1,7 +1,8 @@
 //! Parses the `PATH=VALUE` of `--where`.
 //!
-//! The store compares `document #>> path = value`, so numbers and booleans are compared by their JSON text. A path is
-//! either relative to metadata, scope or body, or begins with `metadata`, `scope` or `body`.
+//! The store compares `document #>> path = value`, so numbers and booleans are compared by their
+//! JSON text. A path is either relative to metadata, scope or body, or begins with `metadata`,
+//! `scope` or `body`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -65,7 +66,8 @@ impl WhereClause {
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
         (!conditions.is_empty()).then_some(
-            "no message has these values. --tenant and --where are case-sensitive. A --where condition looks like `payload.orderNumber=4711` or `scope.user=ada`",
+            "no message has these values. --tenant and --where are case-sensitive. A --where \
+             condition looks like `payload.orderNumber=4711` or `scope.user=ada`",
         )
     }
 }
@@ -73,8 +75,8 @@ impl WhereClause {
 impl FromStr for WhereClause {
     type Err = InvalidWhere;
 
-    /// Keys are separated by dots; `[0]` takes an element (`[-1]` the last); `"a.b"` is a key with any characters,
-    /// in which, as in a plain key, a backslash takes the next character literally.
+    /// Keys are separated by dots; `[0]` takes an element (`[-1]` the last); `"a.b"` is a key with
+    /// any characters, in which, as in a plain key, a backslash takes the next character literally.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.contains('\0') {
             return Err(InvalidWhere::Nul);

@@ -9,8 +9,8 @@ const ELLIPSIS: char = '…';
 /// Caps the characters per column, so that combining marks cannot pile up without limit.
 const CHARS_PER_COLUMN: usize = 8;
 
-/// Escapes characters that could control a terminal, reorder text or hide: controls, line separators, bidirectional
-/// marks and invisible characters become `\n`, `\t`, `\u{1b}` and so on.
+/// Escapes characters that could control a terminal, reorder text or hide: controls, line
+/// separators, bidirectional marks and invisible characters become `\n`, `\t`, `\u{1b}` and so on.
 ///
 /// Backslashes are not escaped, so the result is not reversible.
 pub fn escape_terminal(text: &str) -> Cow<'_, str> {
@@ -33,7 +33,8 @@ pub fn escape_terminal(text: &str) -> Cow<'_, str> {
     Cow::Owned(escaped)
 }
 
-/// Like [`escape_terminal`], but keeps line ends and tabs. It uses JSON escapes (`\u001b`), so JSON keeps its meaning.
+/// Like [`escape_terminal`], but keeps line ends and tabs. It uses JSON escapes (`\u001b`), so JSON
+/// keeps its meaning.
 pub fn escape_lines(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut characters = text.chars().peekable();
@@ -56,7 +57,8 @@ pub fn escape_lines(text: &str) -> String {
     escaped
 }
 
-/// Whether an operator's text (a reason, a note) has characters that [`escape_terminal`] would escape.
+/// Whether an operator's text (a reason, a note) has characters that [`escape_terminal`] would
+/// escape.
 ///
 /// The two joiners are allowed, because Persian and Indic words need them.
 pub fn contains_control(text: &str) -> bool {
@@ -95,7 +97,8 @@ pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
     Cow::Owned(kept)
 }
 
-/// Replaces the middle of a long message with an ellipsis, for messages that quote input of any length.
+/// Replaces the middle of a long message with an ellipsis, for messages that quote input of any
+/// length.
 pub fn abbreviate(message: &str) -> Cow<'_, str> {
     const BYTES_AT_EACH_END: usize = 300;
     if message.len() <= 2 * BYTES_AT_EACH_END {

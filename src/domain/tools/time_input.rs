@@ -1,7 +1,8 @@
 //! Parses times and durations as an operator types them.
 //!
-//! Callers pass in the current time. A time without an offset is local, and callers can report how it was resolved.
-//! Errors are fragments that follow "invalid value: " and say what to write instead.
+//! Callers pass in the current time. A time without an offset is local, and callers can report how
+//! it was resolved. Errors are fragments that follow "invalid value: " and say what to write
+//! instead.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -19,13 +20,14 @@ const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
 /// The hint for text that is not a time.
-const FORMS: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
+const FORMS: &str = "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), \
+                     `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
 const SKIPPED: &str =
     "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
-/// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local time such
-/// as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
+/// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or
+/// a local time such as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
 ///
 /// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
@@ -133,8 +135,9 @@ impl TypedTime {
             Self::At(time) => time,
             Self::Ahead(duration) => now.saturating_add(duration),
             Self::Ago(duration) => now.saturating_sub(duration),
-            // When clocks go back, an hour occurs twice and the first is used. A skipped time gets here only if
-            // the server and this machine disagree about the date. It then means the first minute after the gap.
+            // When clocks go back, an hour occurs twice and the first is used. A skipped time gets
+            // here only if the server and this machine disagree about the date. It then means the
+            // first minute after the gap.
             Self::Local(day, time) => {
                 let local = on_day(day, time, now).unwrap_or_default();
                 let mut later = (0..=24 * 60)
@@ -208,7 +211,8 @@ impl FromStr for TypedTime {
     }
 }
 
-/// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start. Fails if ambiguous.
+/// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start.
+/// Fails if ambiguous.
 fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     let clock = |text: &str| {
         let formats = ["%H:%M", "%H:%M:%S%.f"];
@@ -243,7 +247,8 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
 
 /// Parses a leading date, and returns it with the remaining text.
 ///
-/// Accepts `2026-12-22`, `22 Dec 2026`, `22.12.2026` and `12/22/2026`. Fails if day and month could be swapped.
+/// Accepts `2026-12-22`, `22 Dec 2026`, `22.12.2026` and `12/22/2026`. Fails if day and month could
+/// be swapped.
 fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
     let read = |format: &str| {
         let found = NaiveDate::parse_and_remainder(text, format).ok();

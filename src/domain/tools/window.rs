@@ -55,8 +55,8 @@ impl Window {
         self.until.since(self.since).unwrap_or_default()
     }
 
-    /// Picks a round step, and returns it with up to `most` times inside the window. The times are round in the time
-    /// zone that is `offset` seconds ahead of UTC.
+    /// Picks a round step, and returns it with up to `most` times inside the window. The times are
+    /// round in the time zone that is `offset` seconds ahead of UTC.
     pub fn round_times(&self, most: u64, offset: i32) -> (Duration, Vec<Instant>) {
         let least = self.length().as_secs().div_ceil(60 * most);
         let minutes = ROUND_MINUTES.into_iter().find(|round| *round >= least);

@@ -111,8 +111,8 @@ pub struct OperationItem {
     pub started_at: Instant,
     /// The dead letter that the operation changed or created.
     pub dead_letter_id: Option<Uuid>,
-    /// The operation was given this id, but found no row or failed as a whole. This does not prove that the message
-    /// exists.
+    /// The operation was given this id, but found no row or failed as a whole. This does not prove
+    /// that the message exists.
     pub only_named: bool,
 }
 

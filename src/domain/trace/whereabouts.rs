@@ -74,7 +74,8 @@ impl MessageTrace {
         next
     }
 
-    /// Suggests a command that frees the message or explains its wait. Returns `None` if it is in no queue.
+    /// Suggests a command that frees the message or explains its wait. Returns `None` if it is in
+    /// no queue.
     pub fn next_command(&self, service: &str) -> Option<String> {
         let row = self.work.iter().find(|row| row.processed_at.is_none())?;
         let (command, what) = if row.state_missing {
@@ -104,22 +105,27 @@ impl MessageTrace {
     fn next_of(&self, row: &WorkRow, now: Instant, service: &str) -> String {
         let command = |verb: &str, flags: &str| self.command(verb, row, flags).of(service);
         if row.was_refused() {
-            return "nothing; its stream refused the event, so it never ran, and maintenance will delete this row".to_owned();
+            return "nothing; its stream refused the event, so it never ran, and maintenance will \
+                    delete this row"
+                .to_owned();
         }
         if row.processed_at.is_some() {
             return "nothing; it has been processed".to_owned();
         }
         if row.state_missing {
             return format!(
-                "nothing; no instance can see it because its wh_inbox_state row is missing (run {} to add it)",
+                "nothing; no instance can see it because its wh_inbox_state row is missing (run {} \
+                 to add it)",
                 command("retry", "")
             );
         }
         if row.parked() {
-            // The service parks an occurrence when it fails; one that an operator parked may never have run.
+            // The service parks an occurrence when it fails; one that an operator parked may never
+            // have run.
             return match &row.at_most_once {
                 Some(schedule) if row.status.is_failed() => format!(
-                    "nothing; it is a failed at-most-once message from schedule {schedule} (run {} to dead-letter it)",
+                    "nothing; it is a failed at-most-once message from schedule {schedule} (run {} \
+                     to dead-letter it)",
                     command("promote", "")
                 ),
                 guarded => {
@@ -150,7 +156,8 @@ impl MessageTrace {
                 ""
             };
             return format!(
-                "nothing; instance {holder} has a lease on it that never expires (run {} to clear it)",
+                "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
+                 it)",
                 command("release-lease", steal)
             );
         }
@@ -161,13 +168,15 @@ impl MessageTrace {
                 format!("instance {holder} is processing it; the lease expires {expiry}")
             } else {
                 format!(
-                    "instance {holder} is gone; another instance can run it when the lease expires {expiry}"
+                    "instance {holder} is gone; another instance can run it when the lease expires \
+                     {expiry}"
                 )
             };
         }
         let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let death = if fatal {
-            "; the service will then dead-letter it without running it unless its attempt limit is higher"
+            "; the service will then dead-letter it without running it unless its attempt limit is \
+             higher"
         } else {
             ""
         };
@@ -182,7 +191,8 @@ impl MessageTrace {
                 let look = command!("stream blocked {}", row.message_id).of(service);
                 if fatal {
                     format!(
-                        "it has no attempts left. The service will dead-letter it without running it unless its attempt limit is higher. Use {} to run it once more",
+                        "it has no attempts left. The service will dead-letter it without running \
+                         it unless its attempt limit is higher. Use {} to run it once more",
                         command("retry", " --reset-attempts")
                     )
                 } else {

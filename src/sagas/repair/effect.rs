@@ -1,5 +1,5 @@
-//! The effect of a repair: either a statement that commits together with its record, or a command that receives the
-//! repair's key.
+//! The effect of a repair: either a statement that commits together with its record, or a command
+//! that receives the repair's key.
 
 use crate::context::Context;
 use crate::domain::saga::call::{Call, Callee, REPAIR_KEY, VERSION, arguments};
@@ -9,7 +9,8 @@ use crate::sagas::process::{self, Termination};
 use crate::store::Request;
 use crate::store::record::repairs::{Refusal, RepairAttempt};
 
-/// Runs the effect. A refusal means that nothing was done. An error means that the database is unreachable.
+/// Runs the effect. A refusal means that nothing was done. An error means that the database is
+/// unreachable.
 pub async fn make(
     context: &mut Context<'_>,
     begin: RepairAttempt<'_>,
@@ -23,7 +24,8 @@ pub async fn make(
         Err(error) => {
             return match error.status() {
                 ExitStatus::Unavailable => Err(error),
-                // Only the statement's own failure is specific to this saga. Other errors would block any repair.
+                // Only the statement's own failure is specific to this saga. Other errors would
+                // block any repair.
                 ExitStatus::Failed if sql => Ok(Ok(Effect::Failed(error.with_causes()))),
                 ExitStatus::Conflict => Ok(Err(Refusal::new("moved", error.with_causes()))),
                 _ => Ok(Err(Refusal::new("not-possible", error.with_causes()))),

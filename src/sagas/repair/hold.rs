@@ -1,7 +1,9 @@
-//! Holds a saga's pending messages before it is compensated, so that they do not redo what is being undone.
+//! Holds a saga's pending messages before it is compensated, so that they do not redo what is being
+//! undone.
 //!
-//! Rows are promoted to held dead letters, so that they do not block what the compensation sends. If the service has no
-//! dead letters, they are parked. Projections only follow events, and are left alone.
+//! Rows are promoted to held dead letters, so that they do not block what the compensation sends.
+//! If the service has no dead letters, they are parked. Projections only follow events, and are
+//! left alone.
 
 use uuid::Uuid;
 
@@ -158,7 +160,8 @@ impl Held {
         for (operation, action, ids) in self.0 {
             let released = match undo::Options::new(operation, action) {
                 Some(options) => {
-                    // Undoing the hold must restore these messages even if their streams have earlier dead letters.
+                    // Undoing the hold must restore these messages even if their streams have
+                    // earlier dead letters.
                     let release = Undoing::new(undo::Options {
                         checks_earlier_letters: false,
                         ..options

@@ -1,8 +1,9 @@
-//! Repairs one saga: probe, record the start, run the effect, probe again, record the result. Before the effect, a
-//! compensation also holds the saga's messages and repeats the probes.
+//! Repairs one saga: probe, record the start, run the effect, probe again, record the result.
+//! Before the effect, a compensation also holds the saga's messages and repeats the probes.
 //!
-//! Only one session at a time repairs a saga, and it resumes whatever an earlier attempt left. A command's effect is
-//! never repeated unless a person asks for it, and only the participants can confirm that it is done.
+//! Only one session at a time repairs a saga, and it resumes whatever an earlier attempt left. A
+//! command's effect is never repeated unless a person asks for it, and only the participants can
+//! confirm that it is done.
 
 mod effect;
 pub mod hold;
@@ -53,7 +54,8 @@ struct AttemptResult {
     tried: Option<Uuid>,
     before: Vec<ParticipantAnswer>,
     after: Vec<ParticipantAnswer>,
-    /// The saga's version afterwards. A command may be slow, and others may write to the saga in the meantime.
+    /// The saga's version afterwards. A command may be slow, and others may write to the saga in
+    /// the meantime.
     version: Option<String>,
     held: Held,
 }
@@ -77,7 +79,8 @@ impl AttemptResult {
     }
 }
 
-/// Repairs a saga and records the result. If the connection is lost, the next attempt resumes the repair.
+/// Repairs a saga and records the result. If the connection is lost, the next attempt resumes the
+/// repair.
 pub async fn run(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -116,8 +119,8 @@ pub async fn run(
 
 /// Carries out a repair that an approver has approved for this `revision` of the saga.
 ///
-/// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval stays valid.
-/// Without an approval it fails with declined (5).
+/// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval
+/// stays valid. Without an approval it fails with declined (5).
 pub async fn run_planned(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -164,8 +167,8 @@ async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
     Ok(task.key(service.await?))
 }
 
-/// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the lock next that this
-/// attempt has ended.
+/// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the
+/// lock next that this attempt has ended.
 async fn lock(context: &mut Context<'_>, key: &Key) -> Result<Attempt> {
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
@@ -229,7 +232,8 @@ async fn attempt(
             ))
         })
         .await?;
-    // Check this first. Otherwise our schema would refuse to record an effect that has already happened.
+    // Check this first. Otherwise our schema would refuse to record an effect that has already
+    // happened.
     if needs_approval && planned.is_none() {
         let why = format!("the policy requires approval for {}", request.action.name());
         return Ok(AttemptResult::refused(Refusal::new(
@@ -238,7 +242,8 @@ async fn attempt(
         )));
     }
     let mut held = Held::default();
-    // We got the lock, so the session that began an interrupted repair is gone. Take over the messages that it held.
+    // We got the lock, so the session that began an interrupted repair is gone. Take over the
+    // messages that it held.
     let mut cut_off = false;
     if let Some(at) = known.iter().position(RecordedRepair::is_cut_off) {
         held = take_over_held(context, task, &known[at]).await?;
@@ -282,7 +287,8 @@ const CUT_OFF: &str = "it was interrupted before it took effect";
 
 /// The held messages to take over from a repair that was interrupted before its effect.
 ///
-/// If the saga is no longer running they stay held, because they would do work that nobody expects any more.
+/// If the saga is no longer running they stay held, because they would do work that nobody expects
+/// any more.
 async fn take_over_held(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -303,7 +309,8 @@ async fn take_over_held(
     Ok(Held::default())
 }
 
-/// Abandons an attempt that had no effect: releases its messages, then resets the repair to the state `left`.
+/// Abandons an attempt that had no effect: releases its messages, then resets the repair to the
+/// state `left`.
 async fn abandon(
     context: &mut Context<'_>,
     request: &Request,
@@ -344,8 +351,8 @@ async fn confirm(
     })
 }
 
-/// Probes, records the start, and runs the effect. A compensation first holds the pending messages and probes again.
-/// After a refusal the caller must release what is held.
+/// Probes, records the start, and runs the effect. A compensation first holds the pending messages
+/// and probes again. After a refusal the caller must release what is held.
 async fn make(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -400,7 +407,8 @@ async fn make(
     if attempted.refusal.is_some() {
         return Ok(attempted);
     }
-    // Record the start before holding anything, so that the next attempt finds what a crash leaves behind.
+    // Record the start before holding anything, so that the next attempt finds what a crash leaves
+    // behind.
     attempted.refusal = match context.store.start_repair(request, begin).await {
         Err(error)
             if !matches!(
@@ -446,8 +454,8 @@ async fn make(
     }
 }
 
-/// Records that the service's own compensation did not finish. We run no second one, because it could undo things
-/// twice.
+/// Records that the service's own compensation did not finish. We run no second one, because it
+/// could undo things twice.
 async fn record_not_undone(
     context: &mut Context<'_>,
     task: &Task<'_>,

@@ -28,7 +28,8 @@ pub struct RepairOptions {
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
-    /// The revision of the saga that an approval covers. Only plans have one, except those of 0.1.0.
+    /// The revision of the saga that an approval covers. Only plans have one, except those of
+    /// 0.1.0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
     #[serde(default)]
@@ -69,7 +70,8 @@ pub(super) fn request(
     key: &Key,
     why: &ActionReason,
 ) -> Result<Request> {
-    // Policies tell a job's repairs from a person's by the action. `audit list` finds them under both names.
+    // Policies tell a job's repairs from a person's by the action. `audit list` finds them under
+    // both names.
     let action = if matches!(task.by, By::Job { .. }) {
         Action::Reconcile
     } else {
@@ -148,7 +150,8 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
     }
 }
 
-/// The exit code: 1 if a repair failed, 3 if one is unconfirmed or only some were made, 6 if all were skipped.
+/// The exit code: 1 if a repair failed, 3 if one is unconfirmed or only some were made, 6 if all
+/// were skipped.
 pub fn status(results: &[ItemResult]) -> ExitStatus {
     let any = |wanted| results.contains(&wanted);
     match (

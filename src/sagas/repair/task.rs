@@ -138,7 +138,8 @@ impl Task<'_> {
         }
     }
 
-    /// Checks earlier repairs for a reason to refuse this one. Returns its own record if it was started before.
+    /// Checks earlier repairs for a reason to refuse this one. Returns its own record if it was
+    /// started before.
     pub fn before<'k>(
         &self,
         known: &'k [RecordedRepair],
@@ -166,7 +167,8 @@ impl Task<'_> {
             let actor = &other.actor;
             let invariant = &other.invariant;
             let why = format!(
-                "{actor} already ran this repair for {invariant}; an operator can repeat it with {AGAIN}"
+                "{actor} already ran this repair for {invariant}; an operator can repeat it with \
+                 {AGAIN}"
             );
             return refused("repaired", why);
         }

@@ -130,7 +130,8 @@ pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
                 "remove it; revocation lists are not checked",
             ));
         }
-        // This JDBC factory verifies against the system's authorities, as we do without a root certificate.
+        // This JDBC factory verifies against the system's authorities, as we do without a root
+        // certificate.
         ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => {
             return Some(DriverParameter::Nothing);
         }

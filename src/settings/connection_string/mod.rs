@@ -1,6 +1,7 @@
 //! Parses a pasted connection string: a URL, or `key=value` pairs in libpq or .NET syntax.
 //!
-//! Errors quote only the names of parameters. If a password breaks the syntax, the text after it may be a piece of it.
+//! Errors quote only the names of parameters. If a password breaks the syntax, the text after it
+//! may be a piece of it.
 
 mod drivers;
 mod pairs;

@@ -18,7 +18,8 @@ pub(super) fn read(text: &str, mut found: Parameters<'_>) -> Result<ConnectionSt
     Ok(found.done("require", "&"))
 }
 
-/// Reads what follows `jdbc:postgresql://`. Its parameters have names of their own, and a `+` in them is a space.
+/// Reads what follows `jdbc:postgresql://`. Its parameters have names of their own, and a `+` in
+/// them is a space.
 pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<ConnectionString> {
     let (place, query) = text.split_once('?').unwrap_or((text, ""));
     found.of_driver = true;

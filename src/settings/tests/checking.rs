@@ -22,7 +22,8 @@ fn all_problems_are_found_in_one_go() {
     assert_eq!(
         messages(&findings, Severity::Error),
         [
-            "channel_binding from PGCHANNELBINDING has an unsupported value; allowed values: disable, prefer",
+            "channel_binding from PGCHANNELBINDING has an unsupported value; allowed values: \
+             disable, prefer",
             "the port from PGPORT is not a number from 1 to 65535",
             "sslmode from PGSSLMODE has an invalid value",
             "WHIZBANG_TIMEOUT is not a duration: expected number at 0",
@@ -39,7 +40,8 @@ fn all_problems_are_found_in_one_go() {
 #[test]
 fn every_fault_of_the_file_is_found() {
     let home = tempfile::tempdir().unwrap();
-    let text = "[profile.a]\nurl = 5\nshema = 'x'\n[profile.b]\nurl_command = 'x'\nurl = 'postgres://db'\n[redakt]\n";
+    let text = "[profile.a]\nurl = 5\nshema = 'x'\n[profile.b]\nurl_command = 'x'\n\
+                url = 'postgres://db'\n[redakt]\n";
     write(&home.path().join(".config/whizbang/config.toml"), text);
     let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
     let mut lines: Vec<_> = messages(&findings, Severity::Error)
@@ -93,7 +95,8 @@ fn profiles_that_are_not_in_use_are_checked_too() {
     assert_eq!(
         messages(&findings, Severity::Error),
         [
-            "the connection string from profile b in ~/.config/whizbang/config.toml is not a PostgreSQL URL",
+            "the connection string from profile b in ~/.config/whizbang/config.toml is not a \
+             PostgreSQL URL",
             "require_auth from profile c in ~/.config/whizbang/config.toml is not supported",
         ]
     );
@@ -102,8 +105,8 @@ fn profiles_that_are_not_in_use_are_checked_too() {
         [
             "~/.config/whizbang/config.toml is readable and has a, b, c",
             "commands connect to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
-            "host, user from profile a in ~/.config/whizbang/config.toml; port, sslmode from default; \
-             database from default (the user name)",
+            "host, user from profile a in ~/.config/whizbang/config.toml; port, sslmode from \
+             default; database from default (the user name)",
             "the connection is encrypted if the server supports it; the server is not verified",
         ]
     );

@@ -39,13 +39,13 @@ fn errors_name_their_line() {
     for (text, expected) in [
         (
             "\n\ndefault = 'x'",
-            "line 3: unknown key `default`, expected one of `default_profile`, `profile`, `redact`, \
-             `invariant`, `saga`, `retention`, `classify`, `judgement`",
+            "line 3: unknown key `default`, expected one of `default_profile`, `profile`, \
+             `redact`, `invariant`, `saga`, `retention`, `classify`, `judgement`",
         ),
         (
             "[profile.a]\nurl = 'postgres://db'\nshema = 'x'",
-            "line 3: unknown key `profile.a.shema`, expected one of `url`, `url_command`, `schema`, `environment`, \
-             `partial_view`, `statement_timeout`",
+            "line 3: unknown key `profile.a.shema`, expected one of `url`, `url_command`, \
+             `schema`, `environment`, `partial_view`, `statement_timeout`",
         ),
         (
             "[retention]\nitem = '180d'",
@@ -231,7 +231,8 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
     );
     write(
         &path,
-        "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nschema = 'shop'\nenvironment = 'demo'\n[saga.checkout]\nquery = 'SELECT 1 AS saga_id'\nterminal = ['DONE']",
+        "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nschema = 'shop'\n\
+         environment = 'demo'\n[saga.checkout]\nquery = 'SELECT 1 AS saga_id'\nterminal = ['DONE']",
     );
     let settings = resolve(&flags, &env).unwrap();
     assert_eq!(settings.target.to_string(), "ann@/tmp:5432/shop");

@@ -200,7 +200,8 @@ fn saga_errors_name_their_line() {
             "without {repair_key}",
         ),
         (
-            "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['a', '{saga_id}', '{repair_key}']",
+            "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\n\
+             command = ['a', '{saga_id}', '{repair_key}']",
             "not available to probes",
         ),
     ] {
@@ -212,7 +213,8 @@ fn saga_errors_name_their_line() {
 #[test]
 fn the_check_of_the_configuration_names_its_sagas() {
     let home = tempfile::tempdir().unwrap();
-    let text = "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n[saga.y]\nquery = 'q'";
+    let text = "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n\
+                [saga.y]\nquery = 'q'";
     write(&home.path().join(".config/whizbang/config.toml"), text);
     let flags = SettingsFlags {
         profile: Some("a".to_owned()),

@@ -315,8 +315,10 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         "psql 'postgresql://bob:p%40s%23s@db/x'",
         "“postgresql://bob:p@s#s@db/x”",
         "jdbc:postgresql://db:5432/x?user=bob&password=p%40s%23s&ApplicationName=a+b&reWriteBatchedInserts=true",
-        "Host=db;Port=5432;Username=bob;Password=p@s#s;Database=x;SSL Mode=Prefer;Maximum Pool Size=100;",
-        "Server = db; User Id = bob; Pwd = \"p@s#s\"; Database = x; Timeout = 5; Search Path = orders",
+        "Host=db;Port=5432;Username=bob;Password=p@s#s;Database=x;SSL Mode=Prefer;Maximum Pool \
+         Size=100;",
+        "Server = db; User Id = bob; Pwd = \"p@s#s\"; Database = x; Timeout = 5; Search Path = \
+         orders",
         "host=db user=bob password='p@s#s' dbname=x",
         "host = db user = bob password = p@s#s dbname = x sslmode=prefer",
     ] {
@@ -358,7 +360,8 @@ fn a_service_goes_between_the_string_and_the_variables() {
     let of_all = home.path().join("etc");
     write(
         &home.path().join(".pg_service.conf"),
-        "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n[last]\nhost=no\n",
+        "[other]\nhost=no\n\n# ours\n[orders]\nhost=db\nport=6000\nuser=bob\npassword=s3cret\n\
+         [last]\nhost=no\n",
     );
     write(
         &of_all.join("pg_service.conf"),
@@ -497,7 +500,8 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
         assert_eq!(
             target.notes,
             [
-                "the password file ~/.pgpass is ignored because other users can read it; run `chmod 600 ~/.pgpass`"
+                "the password file ~/.pgpass is ignored because other users can read it; run \
+                 `chmod 600 ~/.pgpass`"
             ]
         );
     }

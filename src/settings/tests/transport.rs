@@ -257,7 +257,8 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x?sslmode=require&channel_binding=require",
             &env,
-            "use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require` and `channel_binding=require`",
+            "use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require` and \
+             `channel_binding=require`",
         ),
         (
             "Host=db;SSL Mode=Require;Channel Binding=Require",
@@ -277,12 +278,14 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x",
             &bound,
-            "run `unset PGCHANNELBINDING` / run `export PGSSLMODE=verify-full PGSSLROOTCERT=system`",
+            "run `unset PGCHANNELBINDING` / run `export PGSSLMODE=verify-full \
+             PGSSLROOTCERT=system`",
         ),
         (
             "postgres://db/x?sslmode=require",
             &bound,
-            "run `unset PGCHANNELBINDING` / use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
+            "run `unset PGCHANNELBINDING` / use `sslmode=verify-full&sslrootcert=system` in place \
+             of `sslmode=require`",
         ),
     ] {
         let message = refused(&with_url(string), env);

@@ -1,7 +1,8 @@
-//! Prefetching: sends many queries in one message before their results are needed. On a slow link the number of round
-//! trips matters far more than their size.
+//! Prefetching: sends many queries in one message before their results are needed. On a slow link
+//! the number of round trips matters far more than their size.
 //!
-//! Code that runs one of these queries later in the transaction transparently gets the stored result, once.
+//! Code that runs one of these queries later in the transaction transparently gets the stored
+//! result, once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -28,8 +29,9 @@ type Answer = Result<Reply, sqlx::Error>;
 pub(in crate::store) struct Answers(BTreeMap<String, Answer>);
 
 impl ReadTx<'_> {
-    /// Prefetches the results of `questions`. A failure is reported when its result is requested, and does not abort
-    /// the transaction. Questions with bound arguments are left for later, because they can't share a trip.
+    /// Prefetches the results of `questions`. A failure is reported when its result is requested,
+    /// and does not abort the transaction. Questions with bound arguments are left for later,
+    /// because they can't share a trip.
     pub async fn foresee(&mut self, questions: Vec<Statement>) {
         let mut asked: BTreeSet<String> = self.answers.0.keys().cloned().collect();
         let (questions, texts): (Vec<Statement>, Vec<String>) = questions
@@ -46,7 +48,8 @@ impl ReadTx<'_> {
         );
     }
 
-    /// Drops the prefetched results. What was read before a lock or a change says nothing about the time after it.
+    /// Drops the prefetched results. What was read before a lock or a change says nothing about the
+    /// time after it.
     pub(in crate::store) fn forget_prefetched(&mut self) {
         self.answers.0.clear();
     }
@@ -92,7 +95,8 @@ impl ReadTx<'_> {
         Some(answers.map(reply).collect())
     }
 
-    /// Runs statements with a timeout for each (half a second by default). One that times out yields `None`.
+    /// Runs statements with a timeout for each (half a second by default). One that times out
+    /// yields `None`.
     pub(in crate::store) async fn batch_within<const N: usize>(
         &mut self,
         doing: &str,
@@ -117,8 +121,8 @@ impl ReadTx<'_> {
         Ok(rows)
     }
 
-    /// Runs statements so that one failure does not affect the others. This takes one message, plus one per failure.
-    /// There are fewer answers than questions only if the transaction was aborted.
+    /// Runs statements so that one failure does not affect the others. This takes one message, plus
+    /// one per failure. There are fewer answers than questions only if the transaction was aborted.
     async fn run_isolated(
         &mut self,
         questions: &[Statement],
@@ -145,7 +149,8 @@ impl ReadTx<'_> {
             message.extend(open.iter().map(|question| self.wire(question.clone())));
             message.push(Wire::Text(LEAVE_SAVEPOINT.to_owned()));
             let (replies, failed) = self.send(message).await;
-            // A failure outside the questions aborts the transaction, and so does a lost connection.
+            // A failure outside the questions aborts the transaction, and so does a lost
+            // connection.
             let in_question = (first..first + open.len()).contains(&replies.len());
             answers.extend(replies.into_iter().skip(first).take(open.len()).map(Ok));
             let Some(error) = failed else { return answers };

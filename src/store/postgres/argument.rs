@@ -1,7 +1,8 @@
 //! Decides which values may be written into SQL text.
 //!
-//! Only the type decides. Ids, numbers, booleans, times and our own `&'static str` have a literal. A `String` or JSON
-//! may have come from a user or from the database, so it has none and is always bound as a parameter.
+//! Only the type decides. Ids, numbers, booleans, times and our own `&'static str` have a literal.
+//! A `String` or JSON may have come from a user or from the database, so it has none and is always
+//! bound as a parameter.
 
 use serde_json::Value;
 use sqlx::postgres::types::PgInterval;
@@ -20,7 +21,8 @@ pub(in crate::store) trait Argument {
     fn literal(&self) -> Option<String>;
 }
 
-/// The name of the transaction's service. It comes from the catalog, so its literal only refers to a setting.
+/// The name of the transaction's service. It comes from the catalog, so its literal only refers to
+/// a setting.
 #[derive(Clone, Debug, sqlx::Type)]
 #[sqlx(transparent, no_pg_array)]
 pub(in crate::store) struct ServiceName(pub(super) String);

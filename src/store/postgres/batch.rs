@@ -12,13 +12,15 @@ use super::read::ReadTx;
 use super::statement::{Bound, Statement, Wire};
 use crate::error::Result;
 
-/// Settings, savepoints and notifications that have not been sent yet. They go with the next statement that travels as text.
+/// Settings, savepoints and notifications that have not been sent yet. They go with the next
+/// statement that travels as text.
 ///
 /// Nothing that can fail belongs here, because its error would be blamed on another statement.
 #[derive(Default)]
 pub(in crate::store) struct Queue {
     commands: Vec<String>,
-    /// Whether a command has to run before the next statement, even if that takes a trip of its own.
+    /// Whether a command has to run before the next statement, even if that takes a trip of its
+    /// own.
     is_urgent: bool,
 }
 
@@ -36,7 +38,8 @@ impl Queue {
         self.is_urgent = true;
     }
 
-    /// Queues a command that bound statements may overtake, and that a commit or rollback makes unnecessary.
+    /// Queues a command that bound statements may overtake, and that a commit or rollback makes
+    /// unnecessary.
     pub fn push_for_later(&mut self, command: String) {
         self.commands.push(command);
     }
@@ -50,7 +53,8 @@ pub(super) struct Reply {
 }
 
 impl ReadTx<'_> {
-    /// Runs statements in order and returns the rows of each. Those that go as text share one round trip.
+    /// Runs statements in order and returns the rows of each. Those that go as text share one round
+    /// trip.
     pub(in crate::store) async fn batch<const N: usize>(
         &mut self,
         doing: &str,
@@ -89,7 +93,8 @@ impl ReadTx<'_> {
         Ok(replies)
     }
 
-    /// Runs a statement that can't fail and whose result is not needed. If it goes as text, it waits for the next one.
+    /// Runs a statement that can't fail and whose result is not needed. If it goes as text, it
+    /// waits for the next one.
     pub(in crate::store) async fn enqueue(
         &mut self,
         doing: &str,

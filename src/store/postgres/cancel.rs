@@ -20,8 +20,9 @@ queries! {
 
 /// Cancels the statements of `backends` over a new connection.
 ///
-/// A backend is cancelled only if it is still in our transaction, because behind a pooler it may serve another client
-/// by now. This is best effort: if the server is unreachable, it notices the closed connection by itself.
+/// A backend is cancelled only if it is still in our transaction, because behind a pooler it may
+/// serve another client by now. This is best effort: if the server is unreachable, it notices the
+/// closed connection by itself.
 pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) {
     let (Some(server), false) = (progress.server(), backends.is_empty()) else {
         return;

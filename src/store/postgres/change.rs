@@ -62,7 +62,8 @@ pub struct AuditedTx<'c> {
     chunk: Option<i32>,
     /// The ordinals of items that are already fully recorded.
     recorded: BTreeSet<i32>,
-    /// The server's transaction id, used to look up the result of a lost commit. Set once there is something to commit.
+    /// The server's transaction id, used to look up the result of a lost commit. Set once there is
+    /// something to commit.
     pub(in crate::store) xid: Option<String>,
     pub(in crate::store) trust: Trust,
 }
@@ -82,7 +83,8 @@ impl<'c> DerefMut for AuditedTx<'c> {
 }
 
 impl<'c> AuditedTx<'c> {
-    /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the record.
+    /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the
+    /// record.
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
         let operation_id = request.operation_id;
         let parameters = request.parameters.clone();
@@ -105,8 +107,8 @@ impl<'c> AuditedTx<'c> {
         self.operation_id
     }
 
-    /// Replaces the recorded options with their resolved values, such as a time on the server's clock or a generation
-    /// that was looked up.
+    /// Replaces the recorded options with their resolved values, such as a time on the server's
+    /// clock or a generation that was looked up.
     pub fn resolve_parameters(&mut self, parameters: Value) {
         self.parameters_recorded &= self.parameters == parameters;
         self.parameters = parameters;
@@ -135,7 +137,8 @@ impl<'c> AuditedTx<'c> {
         self.recorded.contains(&ordinal)
     }
 
-    /// Whether the transaction will be rolled back, in which case the ids it generates refer to nothing.
+    /// Whether the transaction will be rolled back, in which case the ids it generates refer to
+    /// nothing.
     pub fn is_dry_run(&self) -> bool {
         self.mode == Mode::DryRun
     }
@@ -166,14 +169,15 @@ impl<'c> AuditedTx<'c> {
 
     /// Runs `work` in a savepoint.
     ///
-    /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the inner error says why. Any
-    /// other failure is returned as the outer error.
+    /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the inner
+    /// error says why. Any other failure is returned as the outer error.
     pub async fn attempt<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut Self) -> Result<T>,
     ) -> Result<Result<T>> {
         let recorded = self.recorded.clone();
-        // The name is unique, so that a savepoint that was never set can't be mistaken for an outer one.
+        // The name is unique, so that a savepoint that was never set can't be mistaken for an outer
+        // one.
         self.attempts += 1;
         let savepoint = format!("SAVEPOINT attempt_{}", self.attempts);
         self.read.queue.push(savepoint.clone());

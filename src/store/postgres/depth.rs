@@ -1,4 +1,5 @@
-//! How much of a very large table a store reads, and what it has left out. `service/parts.rs` chooses the parts.
+//! How much of a very large table a store reads, and what it has left out. `service/parts.rs`
+//! chooses the parts.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +41,8 @@ impl Bounds {
     }
 }
 
-/// Restricts a scan to the ids on one side of an edge. Look-ups in the same statement still see the whole table.
+/// Restricts a scan to the ids on one side of an edge. Look-ups in the same statement still see the
+/// whole table.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::store) struct Cut {
     pub column: &'static str,

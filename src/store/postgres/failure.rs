@@ -18,7 +18,8 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     else {
         return driver_failure(doing, error);
     };
-    // This function is called inside other queries, whose descriptions would hide that the liveness check failed.
+    // This function is called inside other queries, whose descriptions would hide that the liveness
+    // check failed.
     let doing = if [Some(database.message()), database.r#where()]
         .iter()
         .flatten()
@@ -36,9 +37,13 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     // The routine identifies this error in every language of the server.
     if database.routine() == Some("check_enable_rls") {
         failure = failure
-            .hint("row-level security would hide rows; use a role with BYPASSRLS, or the table's owner")
             .hint(
-                "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
+                "row-level security would hide rows; use a role with BYPASSRLS, or the table's \
+                 owner",
+            )
+            .hint(
+                "if this role is meant to see only some rows, use `--partial-view` or \
+                 `partial_view = true`",
             );
     } else if database
         .r#where()
@@ -102,7 +107,8 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
         "2201B" => (
             ExitStatus::Usage,
             Some(
-                "use PostgreSQL regular expression syntax; escape special characters with a backslash",
+                "use PostgreSQL regular expression syntax; escape special characters with a \
+                 backslash",
             ),
         ),
         // These three are our own (migration 0008).
@@ -128,7 +134,8 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     }
 }
 
-/// Whether the error may come from text that is not valid UTF-8, which a SQL_ASCII database accepts.
+/// Whether the error may come from text that is not valid UTF-8, which a SQL_ASCII database
+/// accepts.
 pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
     const CHARACTER_NOT_IN_REPERTOIRE: &str = "22021";
 

@@ -13,14 +13,16 @@ pub struct Capabilities {
     pub tables: BTreeMap<String, BTreeSet<String>>,
     /// The rows of each table according to the statistics, which may be old.
     pub estimated_rows: BTreeMap<String, i64>,
-    /// Triggers and columns with defaults that affect inserts into the service's tables and that this program does not
-    /// know.
+    /// Triggers and columns with defaults that affect inserts into the service's tables and that
+    /// this program does not know.
     pub unknown: Vec<String>,
     /// Era B: the dead letters are in `public`, shared by all services of the database.
     pub dead_letters_in_public: bool,
-    /// `public` still has copies of dead letters from the time when all services kept them there (facts §0).
+    /// `public` still has copies of dead letters from the time when all services kept them there
+    /// (facts §0).
     pub dead_letters_left_in_public: bool,
-    /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory locks.
+    /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory
+    /// locks.
     pub standby: bool,
     /// Row-level security applies to this transaction, so any result may be incomplete.
     pub partial_view: bool,

@@ -1,7 +1,7 @@
 //! `timestamptz` as [`Instant`]: the raw number, since chrono panics on infinity and far years.
 //!
-//! Only the type's id is taken from chrono: sqlx knows that one by heart, and would ask the server for
-//! one given by name.
+//! Only the type's id is taken from chrono: sqlx knows that one by heart, and would ask the server
+//! for one given by name.
 
 use chrono::{DateTime, Utc};
 use serde_json::Value;
@@ -47,7 +47,8 @@ impl Encode<'_, Postgres> for Instant {
     }
 }
 
-/// A time in the JSON image of a row. PostgreSQL reads no sign before a year, and writes those before the first as BC.
+/// A time in the JSON image of a row. PostgreSQL reads no sign before a year, and writes those
+/// before the first as BC.
 pub fn image(at: Instant) -> Value {
     let text = at.to_string();
     let early = text.strip_prefix('-').and_then(|text| text.split_once('-'));

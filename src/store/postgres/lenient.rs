@@ -1,4 +1,5 @@
-//! Decoders for values that are only shown or searched, so that one odd value can't fail a whole statement.
+//! Decoders for values that are only shown or searched, so that one odd value can't fail a whole
+//! statement.
 //!
 //! They lose information. Never write their result back.
 
@@ -11,7 +12,8 @@ use sqlx::{Decode, Postgres, Type, TypeInfo, ValueRef};
 /// How many levels of a very deep document keep their structure.
 const LEVELS: usize = 32;
 
-/// Text in which invalid UTF-8 is replaced. A SQL_ASCII database stores any bytes, and its `left()` splits characters.
+/// Text in which invalid UTF-8 is replaced. A SQL_ASCII database stores any bytes, and its `left()`
+/// splits characters.
 ///
 /// Use it as `#[sqlx(try_from = "LossyText")]`.
 pub(in crate::store) struct LossyText(Option<String>);
@@ -49,7 +51,8 @@ impl From<LossyText> for String {
     }
 }
 
-/// JSON of any depth. If it nests too deeply for the parser, its lower levels become strings with their JSON text.
+/// JSON of any depth. If it nests too deeply for the parser, its lower levels become strings with
+/// their JSON text.
 pub(in crate::store) struct AnyDepth(pub Value);
 
 impl Type<Postgres> for AnyDepth {

@@ -1,9 +1,10 @@
 //! Named locks that keep long-running or cron-started commands from running twice at once.
 //!
-//! Session locks do not work behind a pooler in transaction mode, which hands the session to other clients. These are
-//! therefore transaction locks on a dedicated connection, which a pooler pins until the transaction ends. The
-//! transaction touches no table and has no snapshot or transaction id, so it blocks neither vacuum nor a deploy. It
-//! costs one connection, and is released however the process exits.
+//! Session locks do not work behind a pooler in transaction mode, which hands the session to other
+//! clients. These are therefore transaction locks on a dedicated connection, which a pooler pins
+//! until the transaction ends. The transaction touches no table and has no snapshot or transaction
+//! id, so it blocks neither vacuum nor a deploy. It costs one connection, and is released however
+//! the process exits.
 
 use std::time::Duration;
 
@@ -17,14 +18,15 @@ use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 
 queries! {
-    // Disables the timeouts that would end this transaction. Which of them exist depends on the server version.
+    // Disables the timeouts that would end this transaction. Which of them exist depends on the
+    // server version.
     LAST = ["
         SELECT set_config(s.name, CASE s.name WHEN 'application_name' THEN 'whizbang-cli lock' ELSE '0' END, true)
         FROM pg_settings AS s
         WHERE s.name IN ('idle_in_transaction_session_timeout', 'transaction_timeout', 'application_name')"];
 
-    // Tries to take a named lock for the transaction. The two-key form cannot collide with the service's one-key locks.
-    // $1 name
+    // Tries to take a named lock for the transaction. The two-key form cannot collide with the
+    // service's one-key locks. $1 name
     TRY = ["SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'), hashtext($1)) AS held"];
 
     PING = ["SELECT 1 AS here"];
@@ -48,8 +50,8 @@ pub enum Attempt {
 impl Store {
     /// Takes all of the named locks or none, without waiting. This needs a second connection.
     ///
-    /// Names are per database and shared by all of our processes. If the target has several servers, the store sticks
-    /// to the one that holds the locks.
+    /// Names are per database and shared by all of our processes. If the target has several
+    /// servers, the store sticks to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
         let doing = "acquire the named lock";
         let connect::Opened {

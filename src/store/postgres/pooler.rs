@@ -18,8 +18,8 @@ queries! {
 impl Store {
     /// Whether the connection goes straight to the server.
     ///
-    /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or drops it. A pooler
-    /// in session mode that forwards all start-up settings cannot be detected.
+    /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or
+    /// drops it. A pooler in session mode that forwards all start-up settings cannot be detected.
     pub async fn is_direct(&mut self) -> Result<bool> {
         let Limits { connect: limit, .. } = self.limits();
         // Connect first, to decide which of several servers is meant.
@@ -46,8 +46,8 @@ impl Store {
         Ok(direct.unwrap_or(false))
     }
 
-    /// Whether our connection is encrypted. We cannot ask the server, because behind a pooler it sees only the pooler's
-    /// connection.
+    /// Whether our connection is encrypted. We cannot ask the server, because behind a pooler it
+    /// sees only the pooler's connection.
     pub async fn is_encrypted(&self) -> Result<bool> {
         let target = self.target();
         match target.effective_sslmode() {

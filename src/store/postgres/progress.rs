@@ -89,7 +89,8 @@ impl Progress {
         another
     }
 
-    /// The backends to cancel: this connection's, and those of other open transactions that are not committing.
+    /// The backends to cancel: this connection's, and those of other open transactions that are not
+    /// committing.
     pub fn backends(&self) -> Vec<Backend> {
         let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
         let open = others.iter().filter(|other| other.phase() == Phase::Open);

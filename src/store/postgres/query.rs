@@ -1,4 +1,5 @@
-//! Declared SQL. The `queries!` macro makes each [`Query`] and registers it, so that the tests can prepare all of them.
+//! Declared SQL. The `queries!` macro makes each [`Query`] and registers it, so that the tests can
+//! prepare all of them.
 
 use std::borrow::Cow;
 
@@ -9,7 +10,8 @@ pub struct Query {
     pub name: &'static str,
     /// The text, in pieces that several queries can share.
     pub parts: &'static [&'static str],
-    /// What it uses that some schemas lack: `table`, `table.column`, `public.table` or `function name`.
+    /// What it uses that some schemas lack: `table`, `table.column`, `public.table` or
+    /// `function name`.
     pub needs: &'static [&'static str],
     /// The tables that its `{table}` placeholder can stand for.
     pub tables: &'static [&'static str],

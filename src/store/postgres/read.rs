@@ -52,7 +52,8 @@ pub struct ReadTx<'c> {
     pub(in crate::store) denied: Notes,
 }
 
-/// Reads a domain type from the columns of the same names; the domain itself does not know the database.
+/// Reads a domain type from the columns of the same names; the domain itself does not know the
+/// database.
 macro_rules! columns {
     ($type:ty { $($column:ident),+ $(,)? }) => {
         impl sqlx::FromRow<'_, sqlx::postgres::PgRow> for $type {
@@ -219,7 +220,8 @@ impl ReadTx<'_> {
             .map(drop)
     }
 
-    /// Queues the settings again after the transaction has ended, because the next batch runs as its own transaction.
+    /// Queues the settings again after the transaction has ended, because the next batch runs as
+    /// its own transaction.
     pub(in crate::store) fn settle_again(&mut self, limits: Limits) {
         self.queue = settings(&self.capabilities, limits);
     }
@@ -245,7 +247,8 @@ impl ReadTx<'_> {
         read_ids(doing, &self.raw_rows(doing, statement).await?)
     }
 
-    /// Streams rows to `take`, so that they are never all in memory. They come in binary, which is faster to read.
+    /// Streams rows to `take`, so that they are never all in memory. They come in binary, which is
+    /// faster to read.
     pub(in crate::store) async fn each<T>(
         &mut self,
         doing: &str,
@@ -271,7 +274,8 @@ impl ReadTx<'_> {
         Ok(())
     }
 
-    /// All rows of a statement, those that cannot be read as placeholders. `id` names the column of the id.
+    /// All rows of a statement, those that cannot be read as placeholders. `id` names the column of
+    /// the id.
     pub(in crate::store) async fn decoded<T>(
         &mut self,
         doing: &str,
@@ -284,7 +288,8 @@ impl ReadTx<'_> {
         read_each(doing, id, &self.raw_rows(doing, statement).await?)
     }
 
-    /// Like [`decoded`](Self::decoded), but pairs each row with a key that always decodes, such as its sort position.
+    /// Like [`decoded`](Self::decoded), but pairs each row with a key that always decodes, such as
+    /// its sort position.
     pub(in crate::store) async fn keyed<K, T>(
         &mut self,
         doing: &str,
@@ -323,7 +328,8 @@ impl ReadTx<'_> {
             .transpose()
     }
 
-    /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional information.
+    /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional
+    /// information.
     pub(in crate::store) async fn rows_in_time<T>(
         &mut self,
         doing: &str,

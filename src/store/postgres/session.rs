@@ -41,7 +41,8 @@ pub struct Limits {
     pub lock: Duration,
 }
 
-/// Whether changes are allowed in a schema with unknown objects. Shared by all connections of a command.
+/// Whether changes are allowed in a schema with unknown objects. Shared by all connections of a
+/// command.
 #[derive(Clone, Debug, Default)]
 pub(in crate::store) struct Trust(Arc<AtomicBool>);
 
@@ -167,12 +168,14 @@ impl Store {
         &self.unknown
     }
 
-    /// The tables and functions for which checks were skipped so far, because the role has no grant for them.
+    /// The tables and functions for which checks were skipped so far, because the role has no grant
+    /// for them.
     pub fn denied(&self) -> Vec<String> {
         self.denied.to_vec()
     }
 
-    /// Lets row-level security hide rows from reads. Otherwise a read of a table with a policy fails.
+    /// Lets row-level security hide rows from reads. Otherwise a read of a table with a policy
+    /// fails.
     pub fn accept_partial_view(&mut self) {
         self.partial_view = true;
     }
@@ -181,7 +184,8 @@ impl Store {
         self.partial_view
     }
 
-    /// Fails with forbidden (9) under a partial view, because a hidden row could make any decision wrong.
+    /// Fails with forbidden (9) under a partial view, because a hidden row could make any decision
+    /// wrong.
     pub(in crate::store) fn require_full_view(&self) -> Result<()> {
         if !self.partial_view {
             return Ok(());
@@ -197,7 +201,8 @@ impl Store {
         self.on_standby
     }
 
-    /// Sets how much of very large tables is read from now on, and forgets what was left out before.
+    /// Sets how much of very large tables is read from now on, and forgets what was left out
+    /// before.
     pub fn set_depth(&mut self, depth: Depth) {
         self.bounds = Bounds::new(depth);
     }
@@ -237,7 +242,8 @@ impl Store {
         self.server.as_ref().unwrap_or(&self.target)
     }
 
-    /// Pins the store to one server, even across reconnects, because a lock held there means nothing on the others.
+    /// Pins the store to one server, even across reconnects, because a lock held there means
+    /// nothing on the others.
     pub(in crate::store) fn stay_on(&mut self, server: ConnectTarget) {
         self.target = server;
     }
@@ -261,10 +267,12 @@ impl Store {
             let _ = self.rollback().await;
         } else if let Some(connection) = &mut self.connection {
             self.progress.closed();
-            // A statement whose error was handled may still have responses pending, which would hold back the rollback.
+            // A statement whose error was handled may still have responses pending, which would
+            // hold back the rollback.
             let _ = connection.flush().await;
-            // One poll sends the rollback, and `unconstrained` keeps tokio from deferring it. The response cannot
-            // affect what was read, so the next user of the connection waits for it instead.
+            // One poll sends the rollback, and `unconstrained` keeps tokio from deferring it. The
+            // response cannot affect what was read, so the next user of the connection waits for it
+            // instead.
             let rollback = sqlx::raw_sql("ROLLBACK").execute(connection);
             let _ = tokio::task::unconstrained(rollback).now_or_never();
         }
@@ -338,15 +346,17 @@ impl Store {
         Ok(tx)
     }
 
-    /// Whether this role can only request changes. It takes one round trip, because it needs no transaction.
+    /// Whether this role can only request changes. It takes one round trip, because it needs no
+    /// transaction.
     pub async fn is_requester(&mut self) -> Result<bool> {
         Ok(self.learn_reconnecting("", None).await?.2.is_requester)
     }
 
-    /// Like [`learn`], but replaces a connection that was closed while it was idle, as by `idle_session_timeout`.
+    /// Like [`learn`], but replaces a connection that was closed while it was idle, as by
+    /// `idle_session_timeout`.
     ///
-    /// That is safe because our sessions hold nothing between transactions. Only the same server is tried, since the
-    /// user may have approved a preview from it.
+    /// That is safe because our sessions hold nothing between transactions. Only the same server is
+    /// tried, since the user may have approved a preview from it.
     async fn learn_reconnecting(
         &mut self,
         begin: &str,
@@ -398,16 +408,16 @@ impl Store {
 
     pub async fn close(mut self) {
         if let Some(mut connection) = self.connection.take() {
-            // The session holds nothing, so errors are harmless. Flush first, because a pooler discards its server
-            // session if we leave before the last response.
+            // The session holds nothing, so errors are harmless. Flush first, because a pooler
+            // discards its server session if we leave before the last response.
             let _ = connection.flush().await;
             let _ = connection.close().await;
         }
     }
 }
 
-/// Sends `begin`, which may be empty, and the probe. Returns the transaction's start time, its backend and the chosen
-/// service's capabilities.
+/// Sends `begin`, which may be empty, and the probe. Returns the transaction's start time, its
+/// backend and the chosen service's capabilities.
 pub(in crate::store) async fn learn(
     connection: &mut PgConnection,
     begin: &str,
@@ -455,8 +465,8 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 
 /// Queues the transaction-local settings.
 ///
-/// This is the only place where a name from the catalog is written into SQL as a value. Binding it would add two round
-/// trips to every transaction.
+/// This is the only place where a name from the catalog is written into SQL as a value. Binding it
+/// would add two round trips to every transaction.
 pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> Queue {
     let values: [&str; 5] = [
         &search_path(capabilities),

@@ -1,8 +1,8 @@
 //! A query with its arguments, and the form in which it travels.
 //!
-//! Bound parameters cost two round trips. Text costs one, and can share it with other statements. A statement therefore
-//! goes as text if all of its arguments have a literal (see `argument.rs`). Neither form leaves anything in the session,
-//! so both work behind a pooler in transaction mode.
+//! Bound parameters cost two round trips. Text costs one, and can share it with other statements. A
+//! statement therefore goes as text if all of its arguments have a literal (see `argument.rs`).
+//! Neither form leaves anything in the session, so both work behind a pooler in transaction mode.
 
 use std::borrow::Cow;
 use std::time::Duration;
@@ -54,8 +54,8 @@ pub(in crate::store) fn bare(query: Query) -> BoundQuery {
 }
 
 impl Statement {
-    /// Begins a statement with SQL of the user. It is not fitted, because the user's tables may be named like shapes.
-    /// It never goes as text, so the server accepts only a single statement.
+    /// Begins a statement with SQL of the user. It is not fitted, because the user's tables may be
+    /// named like shapes. It never goes as text, so the server accepts only a single statement.
     pub(in crate::store) fn configured(sql: String) -> Self {
         Self {
             query: None,
@@ -92,7 +92,8 @@ impl Statement {
         Self { cut, ..self }
     }
 
-    /// Completes "could not .." for this statement, in a batch whose other statements do something else.
+    /// Completes "could not .." for this statement, in a batch whose other statements do something
+    /// else.
     pub(in crate::store) fn doing(self, doing: &'static str) -> Self {
         Self {
             doing: Some(doing),
@@ -108,7 +109,8 @@ impl Statement {
         }
     }
 
-    /// Turns `INSERT INTO table (columns) SELECT ..` into its query, which returns the rows instead of storing them.
+    /// Turns `INSERT INTO table (columns) SELECT ..` into its query, which returns the rows instead
+    /// of storing them.
     pub(in crate::store) fn without_insert(self) -> Self {
         let clause = self
             .sql
@@ -205,7 +207,8 @@ pub(super) fn without_comments(sql: &str) -> String {
     with_literals(sql, &[])
 }
 
-/// Replaces the parameters of `sql` by `literals` and drops its comments. Quoted text stays as it is.
+/// Replaces the parameters of `sql` by `literals` and drops its comments. Quoted text stays as it
+/// is.
 pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
     let mut text = String::with_capacity(sql.len());
     let mut rest = sql;

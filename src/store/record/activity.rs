@@ -11,8 +11,8 @@ use crate::store::postgres::statement::statement;
 queries! {
     COUNTS = [sql!("record/activity/counts.sql")];
 
-    // The operations on a service that wait for an approval, are planned or under way, latest first.
-    // $1 service  $2 limit
+    // The operations on a service that wait for an approval, are planned or under way, latest
+    // first. $1 service  $2 limit
     OPEN = ["
         SELECT o.operation_id, o.action, o.state, o.actor, o.started_at, o.matched, o.done, o.skipped, o.failed, o.pending
         FROM whizbang_operator.operations AS o
@@ -60,7 +60,8 @@ pub struct OpenOperation {
     pub pending: i64,
 }
 
-/// Lists planned and running operations, latest first. Returns `None` if the audit log is not readable.
+/// Lists planned and running operations, latest first. Returns `None` if the audit log is not
+/// readable.
 pub async fn open_operations(
     tx: &mut ReadTx<'_>,
     limit: i64,

@@ -1,7 +1,7 @@
 //! Dual control: operations that wait for approval.
 //!
-//! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing this program does not
-//! bypass the policy.
+//! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing
+//! this program does not bypass the policy.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
@@ -60,7 +60,8 @@ queries! {
     USE = ["SELECT whizbang_operator.use_approval($1)"];
 
     // Approves or rejects a plan.
-    // $1 operation  $2 digest of the plan that was looked at  $3 approved or rejected  $4 who decides and why
+    // $1 operation  $2 digest of the plan that was looked at  $3 approved or rejected  $4 who
+    // decides and why
     DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
 }
 
@@ -85,8 +86,8 @@ struct ApprovalNeeded {
     needed: bool,
 }
 
-/// Whether this action needs approval even for a single item. Ask this before an effect that cannot be rolled back,
-/// because our schema checks only once it knows the number of items.
+/// Whether this action needs approval even for a single item. Ask this before an effect that cannot
+/// be rolled back, because our schema checks only once it knows the number of items.
 pub async fn needed(
     tx: &mut ReadTx<'_>,
     action: Action,
@@ -132,7 +133,8 @@ impl Decision {
     }
 }
 
-/// Lets the transaction's operation proceed without its required approval, and marks it permanently.
+/// Lets the transaction's operation proceed without its required approval, and marks it
+/// permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
     let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
     tx.execute("continue without approval", break_glass)
@@ -141,8 +143,8 @@ pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
 }
 
 impl Store {
-    /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are `request.named`,
-    /// and its parameters hold everything needed to run it.
+    /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are
+    /// `request.named`, and its parameters hold everything needed to run it.
     pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
@@ -157,10 +159,11 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, propose).await?)
     }
 
-    /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per name, in order.
+    /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
+    /// name, in order.
     ///
-    /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has ended. A failure
-    /// changes nothing.
+    /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has
+    /// ended. A failure changes nothing.
     pub async fn perform(
         &mut self,
         request: &Request,
@@ -181,9 +184,10 @@ impl Store {
 
     /// Consumes a proposed operation's approval for an effect outside this database.
     ///
-    /// `work` records that the effect is starting, and it may start once this returns. [`perform`](Self::perform) then
-    /// records the result, even if the approval has expired by then. Fails with declined (5) without a valid, unused
-    /// approval, and with conflict (6) if the operation has ended.
+    /// `work` records that the effect is starting, and it may start once this returns.
+    /// [`perform`](Self::perform) then records the result, even if the approval has expired by
+    /// then. Fails with declined (5) without a valid, unused approval, and with conflict (6) if the
+    /// operation has ended.
     pub async fn use_approval<T>(
         &mut self,
         request: &Request,
@@ -200,8 +204,8 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, begin).await?)
     }
 
-    /// Lets a planned operation proceed without approval, and records who decided that and why. Fails with conflict (6)
-    /// if it has ended.
+    /// Lets a planned operation proceed without approval, and records who decided that and why.
+    /// Fails with conflict (6) if it has ended.
     pub async fn break_glass(&mut self, request: &Request, by: &Attribution) -> Result<()> {
         let break_it = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
@@ -211,11 +215,11 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, break_it).await?)
     }
 
-    /// Approves or rejects the plan with this digest, as the session's role. An approved plan can still be rejected,
-    /// once its running chunks finish.
+    /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
+    /// still be rejected, once its running chunks finish.
     ///
-    /// Fails with forbidden (9) for the role that planned it, and with conflict (6) if nothing awaits approval or the
-    /// digest differs.
+    /// Fails with forbidden (9) for the role that planned it, and with conflict (6) if nothing
+    /// awaits approval or the digest differs.
     pub async fn decide(
         &mut self,
         request: &Request,

@@ -188,7 +188,8 @@ impl FromRow<'_, PgRow> for Item {
     }
 }
 
-/// The first `limit` items of an operation. Row images include message bodies only if `bodies` is set.
+/// The first `limit` items of an operation. Row images include message bodies only if `bodies` is
+/// set.
 pub async fn items(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
@@ -271,7 +272,8 @@ pub struct Difference {
 
 /// Finds the first record in `first..=last` that disagrees with the stored data.
 ///
-/// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must already be verified.
+/// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must
+/// already be verified.
 pub async fn difference(
     tx: &mut ReadTx<'_>,
     first: i64,
@@ -328,8 +330,8 @@ fn ask_difference(count: i32) -> Statement {
         .bind(count)
 }
 
-/// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later statements to half a
-/// second.
+/// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later
+/// statements to half a second.
 pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().approvals {
         return Vec::new();

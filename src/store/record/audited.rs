@@ -47,19 +47,21 @@ pub enum Begun<T> {
     Done(Settled),
     /// No operation was recorded. Holds the value of [`Next::Leave`].
     Left(T),
-    /// The policy requires an approver for a change of this size, so it was rolled back. Holds the refusal.
+    /// The policy requires an approver for a change of this size, so it was rolled back. Holds the
+    /// refusal.
     NeedsApprover(Error),
 }
 
 impl Store {
-    /// Starts an operation. `work` either performs all of it, or chooses members that are saved as a plan.
+    /// Starts an operation. `work` either performs all of it, or chooses members that are saved as
+    /// a plan.
     ///
-    /// The changes, outcomes and audit record commit together. A dry run does the same and rolls back, and an operation
-    /// without items leaves no trace. If `work` fails, everything is rolled back, and the failure is recorded for items
-    /// that were named explicitly.
+    /// The changes, outcomes and audit record commit together. A dry run does the same and rolls
+    /// back, and an operation without items leaves no trace. If `work` fails, everything is rolled
+    /// back, and the failure is recorded for items that were named explicitly.
     ///
-    /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be written. If the connection
-    /// is lost, the error (8) says whether the change was committed.
+    /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be
+    /// written. If the connection is lost, the error (8) says whether the change was committed.
     pub async fn operate<T>(
         &mut self,
         request: &Request,
@@ -133,8 +135,8 @@ impl Store {
         }
     }
 
-    /// Starts a parent operation. It is committed as running, with an audit record, so that it is visible if it never
-    /// finishes.
+    /// Starts a parent operation. It is committed as running, with an audit record, so that it is
+    /// visible if it never finishes.
     pub async fn begin_operation(&mut self, request: &Request) -> Result<()> {
         let begin = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
@@ -143,14 +145,15 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, begin).await?)
     }
 
-    /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit record.
+    /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit
+    /// record.
     pub async fn end_operation(&mut self, request: &Request, outcomes: &[Outcome]) -> Result<()> {
         let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
 
-    /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work` must write any that
-    /// is needed.
+    /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
+    /// must write any that is needed.
     pub(super) async fn transact<T>(
         &mut self,
         request: &Request,
@@ -175,7 +178,8 @@ impl Store {
             )),
             Ok((_, Some((error, None)))) => Err(Attempt::Work(error)),
             Err(error) => {
-                // The rollback may fail too, if the connection is gone. The first error is the one to report.
+                // The rollback may fail too, if the connection is gone. The first error is the one
+                // to report.
                 let _ = self.rollback().await;
                 Err(Attempt::Work(
                     self.with_missing_grants(request.action, error).await,
@@ -184,8 +188,8 @@ impl Store {
         }
     }
 
-    /// Adds the missing grants to a permission error, as hints. A new release of the service's functions may need more
-    /// than before.
+    /// Adds the missing grants to a permission error, as hints. A new release of the service's
+    /// functions may need more than before.
     async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
@@ -204,7 +208,8 @@ impl Store {
         })
     }
 
-    /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction id.
+    /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction
+    /// id.
     async fn attempt<T>(
         &mut self,
         access: Access,
@@ -331,7 +336,8 @@ impl Store {
     }
 }
 
-/// Converts a COMMIT error, and returns whether the commit is in doubt. It is not if the server itself refused.
+/// Converts a COMMIT error, and returns whether the commit is in doubt. It is not if the server
+/// itself refused.
 pub(super) fn commit_failure(error: sqlx::Error) -> (Error, bool) {
     let answered = matches!(error, sqlx::Error::Database(_));
     let error = failure("commit the change", error);
@@ -355,8 +361,8 @@ impl From<Attempt> for Error {
     }
 }
 
-/// Whether this failure is recorded. Usage errors, configuration errors and a missing approval come before the change.
-/// After a schema or audit error the record could not be written.
+/// Whether this failure is recorded. Usage errors, configuration errors and a missing approval come
+/// before the change. After a schema or audit error the record could not be written.
 fn leaves_record(error: &Error) -> bool {
     !matches!(
         error.status(),

@@ -53,7 +53,8 @@ pub async fn of_letters(
     letters: &[(Uuid, Option<Uuid>)],
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let mut of: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
-    // The list is empty when there are only projection items, for example, which never depend on a saga.
+    // The list is empty when there are only projection items, for example, which never depend on a
+    // saga.
     if letters.is_empty() {
         return Ok(of);
     }
@@ -151,7 +152,8 @@ async fn library_owners(
     }))
 }
 
-/// Warns about each dead letter whose saga has ended or was abandoned, unless that saga is configured.
+/// Warns about each dead letter whose saga has ended or was abandoned, unless that saga is
+/// configured.
 fn library_warnings(
     owners: &Result<Owners>,
     configured: &[Definition],
@@ -185,7 +187,8 @@ fn library_warnings(
                     .any(|ended| ended == state) =>
             {
                 Some(format!(
-                    "its saga ({name} {saga_id}) has already ended as {state}, and no longer expects this message"
+                    "its saga ({name} {saga_id}) has already ended as {state}, and no longer \
+                     expects this message"
                 ))
             }
             _ => None,
@@ -246,7 +249,8 @@ async fn standings(
             (saga.saga_id, standing)
         })
         .collect();
-    // The service may not know yet that one of our repairs has held the saga's messages in order to compensate it.
+    // The service may not know yet that one of our repairs has held the saga's messages in order to
+    // compensate it.
     let ids: Vec<String> = standings.keys().cloned().collect();
     for repair in repairs::of_sagas(tx, &definition.name, Some(&ids)).await? {
         let compensating = repair.repair == Repair::Compensate && repair.state.is_open();

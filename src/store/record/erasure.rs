@@ -1,4 +1,5 @@
-//! Finds and deletes what is left of purged streams: their dead letters, and the rows that operations saved.
+//! Finds and deletes what is left of purged streams: their dead letters, and the rows that
+//! operations saved.
 
 use std::collections::BTreeMap;
 
@@ -28,8 +29,8 @@ pub struct Leftovers {
     pub saved_rows: i64,
 }
 
-/// Counts the leftovers of those of `streams` that were purged. Without `streams`, finds all purged streams that have
-/// any.
+/// Counts the leftovers of those of `streams` that were purged. Without `streams`, finds all purged
+/// streams that have any.
 pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<Vec<Leftovers>> {
     if !tx.capabilities().table(PURGE_MARKERS) {
         return Ok(Vec::new());
@@ -41,8 +42,8 @@ pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<
         .await
 }
 
-/// Deletes the saved rows of these streams, and returns their number by stream. This locks the audit chain until the
-/// transaction ends.
+/// Deletes the saved rows of these streams, and returns their number by stream. This locks the
+/// audit chain until the transaction ends.
 pub async fn erase_saved_rows(
     tx: &mut AuditedTx<'_>,
     streams: &[Uuid],

@@ -1,7 +1,8 @@
 //! Findings, which invariant checks record and people resolve.
 //!
-//! A check is not an operation, because it decides nothing and only stores what its query saw. It has its own write
-//! path, limited to these tables. Resolving a finding is an ordinary audited change.
+//! A check is not an operation, because it decides nothing and only stores what its query saw. It
+//! has its own write path, limited to these tables. Resolving a finding is an ordinary audited
+//! change.
 
 use std::collections::BTreeSet;
 
@@ -99,10 +100,11 @@ pub struct RecordedFinding {
 }
 
 impl Store {
-    /// Records a check in its own transaction, and returns the findings that it changed or saw again.
+    /// Records a check in its own transaction, and returns the findings that it changed or saw
+    /// again.
     ///
-    /// A check never overwrites a later check's results, so any number may run at once. Fails with conflict (6) if
-    /// another one outlasts the lock timeout.
+    /// A check never overwrites a later check's results, so any number may run at once. Fails with
+    /// conflict (6) if another one outlasts the lock timeout.
     pub async fn record_check(
         &mut self,
         service: &str,
@@ -375,7 +377,8 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
         .await
 }
 
-/// Records the findings' before-images, then resolves those that are open and unchanged. Returns the resolved ids.
+/// Records the findings' before-images, then resolves those that are open and unchanged. Returns
+/// the resolved ids.
 pub async fn resolve(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Finding)],

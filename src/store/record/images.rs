@@ -13,7 +13,8 @@ queries! {
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
 
     // Records complete dead letters as the before-images of items.
-    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came from (null: as stored)
+    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came
+    // from (null: as stored)
     DEAD_LETTERS = ["
         INSERT INTO whizbang_operator.items
             (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
@@ -45,7 +46,8 @@ pub async fn of_work_rows(
         .map(drop)
 }
 
-/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a source table name.
+/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a
+/// source table name.
 pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
     let record = statement(DEAD_LETTERS)
         .bind(tx.operation_id())

@@ -1,5 +1,5 @@
-//! Records who viewed message contents, if the policy requires it. Our schema decides and writes the record (migration
-//! 12), so that read-only roles leave one too.
+//! Records who viewed message contents, if the policy requires it. Our schema decides and writes
+//! the record (migration 12), so that read-only roles leave one too.
 
 use serde_json::json;
 use sqlx::FromRow;
@@ -24,8 +24,8 @@ struct Look {
 }
 
 impl Store {
-    /// Records a look at a number of messages (`None` if unknown), if the policy requires it. Fails with schema (7) if
-    /// the policy cannot be consulted.
+    /// Records a look at a number of messages (`None` if unknown), if the policy requires it. Fails
+    /// with schema (7) if the policy cannot be consulted.
     pub async fn record_look(
         &mut self,
         service: &str,
@@ -47,8 +47,8 @@ impl Store {
         request: &Request,
         messages: Option<u64>,
     ) -> Result<()> {
-        // With a single service, take its name from the scope. If dead letters are shared, `service` may name another
-        // schema.
+        // With a single service, take its name from the scope. If dead letters are shared,
+        // `service` may name another schema.
         let named = if self.scope().several() {
             Some(service.to_owned())
         } else {

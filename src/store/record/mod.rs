@@ -1,4 +1,5 @@
-//! Our own schema `whizbang_operator`: operations, items, audit, looks, approvals, findings, repairs, retention, migrations.
+//! Our own schema `whizbang_operator`: operations, items, audit, looks, approvals, findings,
+//! repairs, retention, migrations.
 
 pub mod activity;
 pub mod approvals;

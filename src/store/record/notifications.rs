@@ -14,7 +14,8 @@ queries! {
 }
 
 impl Store {
-    /// Returns what a job has posted, after storing `posted` if it is given. Fails if nothing could be stored.
+    /// Returns what a job has posted, after storing `posted` if it is given. Fails if nothing could
+    /// be stored.
     pub async fn notification_state(
         &mut self,
         job: &str,

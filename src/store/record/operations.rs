@@ -20,8 +20,9 @@ queries! {
             tool_version, era, environment
         ) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"];
 
-    // Ends an operation that has no chunks. It is a separate statement because items cannot be added afterwards.
-    // $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)  $5.. totals: matched, done, skipped, failed, pending
+    // Ends an operation that has no chunks. It is a separate statement because items cannot be
+    // added afterwards. $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)  $5..
+    // totals: matched, done, skipped, failed, pending
     SETTLE = ["
         UPDATE whizbang_operator.operations AS o SET
             state = $2, settled_at = clock_timestamp(), error = $3, parameters = coalesce($4, o.parameters),
@@ -47,7 +48,8 @@ const TOTALS: &str = "record the totals";
 const LEARN_ID: &str = "get the transaction id";
 
 impl AuditedTx<'_> {
-    /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit chain.
+    /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
+    /// chain.
     pub(super) async fn learn_xid(&mut self) -> Result<()> {
         self.xid = Some(transaction_id(self).await?);
         Ok(())
@@ -85,7 +87,8 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
     Ok(())
 }
 
-/// Records the outcomes, totals and audit link of an operation that ran entirely in this transaction.
+/// Records the outcomes, totals and audit link of an operation that ran entirely in this
+/// transaction.
 pub(super) async fn conclude(
     tx: &mut AuditedTx<'_>,
     ordinals: &[i32],
@@ -236,8 +239,8 @@ pub(super) async fn settle_items(
         .map_err(|error| audit_failure(tx, error))
 }
 
-/// Fully records done items, with their dead letters as before-images. Call this before changing the dead letters. A
-/// missing one is a bug (70).
+/// Fully records done items, with their dead letters as before-images. Call this before changing
+/// the dead letters. A missing one is a bug (70).
 pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
     let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
         outcome
@@ -311,7 +314,8 @@ fn link(tx: &AuditedTx<'_>) -> Statement {
     statement(APPEND_AUDIT).bind(tx.operation_id())
 }
 
-/// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to the audit chain.
+/// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to
+/// the audit chain.
 async fn append_after(
     tx: &mut AuditedTx<'_>,
     last_write: Statement,
@@ -345,7 +349,8 @@ struct TransactionStatus {
     status: Option<String>,
 }
 
-/// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the transaction.
+/// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the
+/// transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
     let fate: TransactionStatus = tx

@@ -1,6 +1,8 @@
-//! Follows up on an operation: whether the messages that it released have run, are waiting or died again.
+//! Follows up on an operation: whether the messages that it released have run, are waiting or died
+//! again.
 //!
-//! This relies on our own items, because the service deletes recovered dead letters after some days (facts §6.11).
+//! This relies on our own items, because the service deletes recovered dead letters after some days
+//! (facts §6.11).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -125,7 +127,8 @@ pub async fn of_operation(
         .into_iter()
         .map(|item| {
             let row = rows.remove(&item.ordinal);
-            // If messages stay linked to their dead letters, the status shows whether the service finished with them.
+            // If messages stay linked to their dead letters, the status shows whether the service
+            // finished with them.
             let linked_status = item
                 .recovery_status
                 .filter(|_| linked)
@@ -142,7 +145,8 @@ fn item_fate(
     handled: &BTreeSet<Uuid>,
     deletions: &Deletions,
 ) -> ItemFate {
-    // A recovery that links the message stores an outbox event before it is sent, so the event proves nothing.
+    // A recovery that links the message stores an outbox event before it is sent, so the event
+    // proves nothing.
     let by_recovery = linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
     let evident = row.as_ref().is_some_and(|row| row.evident) && !by_recovery;
     let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
@@ -166,7 +170,8 @@ fn item_fate(
         dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
         is_there: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
-        // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was claimed since.
+        // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was
+        // claimed since.
         failed: row.as_ref().is_some_and(|row| {
             let claimed = row
                 .attempts

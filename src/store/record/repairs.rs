@@ -1,7 +1,8 @@
 //! Records saga repairs, and runs those that are SQL statements.
 //!
-//! A repair is committed as started before it has any effect. An SQL effect commits together with its `made` state. The
-//! effect of an external command can only be learned from the participants afterwards.
+//! A repair is committed as started before it has any effect. An SQL effect commits together with
+//! its `made` state. The effect of an external command can only be learned from the participants
+//! afterwards.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -25,22 +26,23 @@ queries! {
     OF_SAGAS = [sql!("record/repairs/of_sagas.sql")];
     HELD = [sql!("record/repairs/held.sql")];
 
-    // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about to start, after which its
-    // progress is unknown. Does nothing if another session has taken over the repair.
+    // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about
+    // to start, after which its progress is unknown. Does nothing if another session has taken over
+    // the repair.
     // $1 key  $2 operation that began it  $3 whether a command makes it
     GO_AHEAD = ["
         UPDATE whizbang_operator.repairs AS r SET
             state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3, changed_at = clock_timestamp()
         WHERE r.repair_key = $1 AND r.operation_id = $2 AND r.state = 'started'"];
 
-    // Ends an attempt that had no effect, because it was interrupted early or this operation abandoned it.
-    // $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
+    // Ends an attempt that had no effect, because it was interrupted early or this operation
+    // abandoned it. $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
     LET_GO = ["
         UPDATE whizbang_operator.repairs AS r SET state = $3, why = $4, changed_at = clock_timestamp()
         WHERE r.repair_key = $1 AND r.state = 'started' AND (NOT r.outside OR r.operation_id = $2)"];
 
-    // Records the result of an attempt, unless another session has taken over the repair.
-    // $1 key  $2 operation  $3 state  $4 undone  $5 remains  $6 why  $7 the operation that tried it before
+    // Records the result of an attempt, unless another session has taken over the repair. $1 key
+    // $2 operation  $3 state  $4 undone  $5 remains  $6 why  $7 the operation that tried it before
     END = ["
         UPDATE whizbang_operator.repairs AS r SET
             state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(), operation_id = $2
@@ -116,7 +118,8 @@ impl Row {
 
 /// The repairs of one kind of saga, oldest first: those of the sagas `ids`, or else all open ones.
 ///
-/// Empty if our schema has no repairs table. Fails with schema (7) on a repair from a newer program.
+/// Empty if our schema has no repairs table. Fails with schema (7) on a repair from a newer
+/// program.
 pub async fn of_sagas(
     tx: &mut ReadTx<'_>,
     saga: &str,
@@ -161,7 +164,8 @@ pub struct RepairAttempt<'b> {
     pub definition: &'b Definition,
     /// The record of an earlier attempt.
     pub before: Option<&'b RecordedRepair>,
-    /// Who runs the repair, if it was planned and approved. `None` if its operation has already begun.
+    /// Who runs the repair, if it was planned and approved. `None` if its operation has already
+    /// begun.
     pub planned: Option<&'b Attribution>,
 }
 
@@ -184,7 +188,8 @@ impl Refusal {
 }
 
 impl Store {
-    /// Commits a repair as started, unless the saga has changed since the decision or another session was first.
+    /// Commits a repair as started, unless the saga has changed since the decision or another
+    /// session was first.
     pub async fn start_repair(
         &mut self,
         request: &Request,
@@ -202,11 +207,11 @@ impl Store {
         self.use_approval(request, by, start).await
     }
 
-    /// Runs an SQL repair and records it in the same transaction. For a command, only records that it is about to
-    /// start.
+    /// Runs an SQL repair and records it in the same transaction. For a command, only records that
+    /// it is about to start.
     ///
-    /// The saga is rechecked in the effect's snapshot, so concurrent changes are never overwritten: they cause a
-    /// conflict (6). A failure changes nothing.
+    /// The saga is rechecked in the effect's snapshot, so concurrent changes are never overwritten:
+    /// they cause a conflict (6). A failure changes nothing.
     pub async fn make_repair(
         &mut self,
         request: &Request,
@@ -217,7 +222,8 @@ impl Store {
         let outside = matches!(call.what, Callee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
             if begin.planned.is_some() {
-                // A cancellation either comes first and stops the repair, or waits and finds its effect.
+                // A cancellation either comes first and stops the repair, or waits and finds its
+                // effect.
                 bulk::lock_operation(tx).await?;
             }
             if let Some(moved) = moved(tx, begin).await? {
@@ -272,9 +278,9 @@ impl Store {
 
     /// Records a repair's result and ends its operation with an audit record.
     ///
-    /// `result` includes the operation that last attempted the repair, and is `None` if none started. A planned
-    /// operation stays open until the repair is confirmed. The participants' answers go into the audit record itself,
-    /// which is never pruned.
+    /// `result` includes the operation that last attempted the repair, and is `None` if none
+    /// started. A planned operation stays open until the repair is confirmed. The participants'
+    /// answers go into the audit record itself, which is never pruned.
     pub async fn end_repair(
         &mut self,
         request: &Request,

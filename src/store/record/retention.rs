@@ -1,7 +1,7 @@
 //! Finds and prunes old row images. Operations, items, totals and the audit chain are kept.
 //!
-//! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images that an open operation
-//! needs are never pruned: see `record/retention/needed.sql`.
+//! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images
+//! that an open operation needs are never pruned: see `record/retention/needed.sql`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,8 +28,8 @@ queries! {
         SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused
         FROM whizbang_operator.prune_items($1, make_interval(secs => $2), $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
 
-    // How many of an operation's images were pruned, and the time and operation of the latest prune.
-    // $1 operation
+    // How many of an operation's images were pruned, and the time and operation of the latest
+    // prune. $1 operation
     PRUNED = ["
         SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
         FROM whizbang_operator.pruned AS p
@@ -49,7 +49,8 @@ pub struct Part {
     pub chunk: Option<i32>,
     /// How many items have images.
     pub images: i64,
-    /// Why all images must stay: `kept` (a purge that can still be restored) or `in-use` (by an open undo or restore).
+    /// Why all images must stay: `kept` (a purge that can still be restored) or `in-use` (by an
+    /// open undo or restore).
     pub stays: Option<String>,
 }
 
@@ -67,7 +68,8 @@ pub struct PrunedPart {
     pub images: i64,
     /// How many items have kept their images.
     pub kept: i64,
-    /// Why the part was skipped: `kept`, `in-use`, or `changed` if its items no longer match the audit record.
+    /// Why the part was skipped: `kept`, `in-use`, or `changed` if its items no longer match the
+    /// audit record.
     pub refused: Option<String>,
 }
 
@@ -96,7 +98,8 @@ impl std::fmt::Display for Pruned {
     }
 }
 
-/// The parts that still have images, from operations that ended at least `older_than` ago, oldest first.
+/// The parts that still have images, from operations that ended at least `older_than` ago, oldest
+/// first.
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
@@ -130,8 +133,8 @@ pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<P
     Ok(needed)
 }
 
-/// Prunes these parts, except for needed images, and appends the proof to the audit chain. This locks the chain until
-/// the transaction ends.
+/// Prunes these parts, except for needed images, and appends the proof to the audit chain. This
+/// locks the chain until the transaction ends.
 pub async fn prune(
     tx: &mut AuditedTx<'_>,
     older_than: Duration,

@@ -35,7 +35,8 @@ pub struct DoneItem {
     /// The work table that the message is or was in.
     pub work_table: Option<WorkTable>,
     pub message_id: Uuid,
-    /// The key of the work row. It differs from `message_id` after an edit, which creates a new message.
+    /// The key of the work row. It differs from `message_id` after an edit, which creates a new
+    /// message.
     pub row_id: Uuid,
     pub dead_letter_id: Option<Uuid>,
     pub stream_id: Option<Uuid>,
@@ -115,8 +116,8 @@ pub struct LastChange {
     pub is_older: bool,
 }
 
-/// The actor's last change to the service that is neither an undo nor undone, and their last operation that is still
-/// waiting or was interrupted. The change may not be undoable.
+/// The actor's last change to the service that is neither an undo nor undone, and their last
+/// operation that is still waiting or was interrupted. The change may not be undoable.
 pub async fn last_change(
     tx: &mut ReadTx<'_>,
     actor: &str,
@@ -142,7 +143,8 @@ pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statemen
         .bind(Vec::from_iter(streams.iter().copied()))
 }
 
-/// For each of these streams, the latest operation that has requeued other messages since `operation`.
+/// For each of these streams, the latest operation that has requeued other messages since
+/// `operation`.
 pub async fn requeued_since(
     tx: &mut ReadTx<'_>,
     operation: Uuid,

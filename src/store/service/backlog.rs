@@ -28,22 +28,24 @@ pub enum WaitReason {
     Coalescing,
 }
 
-/// Rows of one table with the same reason to wait, the same number of tries and a similar time left.
+/// Rows of one table with the same reason to wait, the same number of tries and a similar time
+/// left.
 #[derive(Clone, Debug)]
 pub struct Scheduled {
     pub table: WorkTable,
     pub waits: WaitReason,
     /// Tries so far, capped at the number where the delay stops growing.
     pub tries: i32,
-    /// The index of the interval of [`ahead_bounds`] that contains the scheduled time, or `None` when parked.
+    /// The index of the interval of [`ahead_bounds`] that contains the scheduled time, or `None`
+    /// when parked.
     pub bucket: Option<usize>,
     pub count: i64,
     pub next: Instant,
     pub latest: Instant,
 }
 
-/// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same rule as in
-/// [`backoff::explain`].
+/// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
+/// rule as in [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
     let sql = SCHEDULED;
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)

@@ -1,4 +1,5 @@
-//! Message bodies as stored. They are fetched only on request, as the text of the jsonb, and never parsed here.
+//! Message bodies as stored. They are fetched only on request, as the text of the jsonb, and never
+//! parsed here.
 
 use sqlx::FromRow;
 use uuid::Uuid;

@@ -17,8 +17,8 @@ queries! {
     OF_DEAD_LETTERS = [sql!("service/campaigns/of_dead_letters.sql")],
         needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
 
-    // The cohort as the service's campaigns see it: held dead letters with this fingerprint and no operator decision (facts
-    // §2).
+    // The cohort as the service's campaigns see it: held dead letters with this fingerprint and no
+    // operator decision (facts §2).
     // $1 fingerprint
     COHORT = ["
         SELECT d.dead_letter_id AS id
@@ -69,8 +69,8 @@ pub fn known(tx: &ReadTx<'_>) -> bool {
     tx.capabilities().table(CAMPAIGNS)
 }
 
-/// Lists campaigns, latest first, along with errors that have held dead letters but no campaign. Returns `None` if the
-/// service does not support campaigns.
+/// Lists campaigns, latest first, along with errors that have held dead letters but no campaign.
+/// Returns `None` if the service does not support campaigns.
 pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>> {
     if !known(tx) {
         return Ok(None);
@@ -101,9 +101,11 @@ impl FromRow<'_, PgRow> for LetterCampaign {
     }
 }
 
-/// Finds the latest campaign for each dead letter's error, and whether the dead letter is one of its probes.
+/// Finds the latest campaign for each dead letter's error, and whether the dead letter is one of
+/// its probes.
 ///
-/// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only the given one is.
+/// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only
+/// the given one is.
 pub async fn of_dead_letters(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -120,8 +122,8 @@ pub async fn of_dead_letters(
         .collect())
 }
 
-/// Finds the held dead letters that the service would release together. Fails with a schema error if the service cannot
-/// release cohorts.
+/// Finds the held dead letters that the service would release together. Fails with a schema error
+/// if the service cannot release cohorts.
 pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
     if !known(tx) || !tx.capabilities().function(RELEASE) {
         return Err(missing(&tx.capabilities().service));

@@ -1,4 +1,5 @@
-//! The tables, columns and functions that a service's schema has. Code adapts to these; the era is only for display.
+//! The tables, columns and functions that a service's schema has. Code adapts to these; the era is
+//! only for display.
 
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::printed::command;
@@ -67,8 +68,8 @@ impl Capabilities {
             .is_some_and(|columns| columns.contains(column))
     }
 
-    /// Whether a recently added table exists and this role may read it. Optional parts of a report check this, so that
-    /// outdated grants do not fail the whole report.
+    /// Whether a recently added table exists and this role may read it. Optional parts of a report
+    /// check this, so that outdated grants do not fail the whole report.
     pub fn reads(&self, table: &str) -> bool {
         self.table(table) && self.granted.contains(table)
     }
@@ -97,20 +98,23 @@ impl Capabilities {
         self.table("wh_event_body")
     }
 
-    /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until September 2026
-    /// (facts §6.16).
+    /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until
+    /// September 2026 (facts §6.16).
     pub fn grouped_rows_block(&self) -> bool {
         self.column("wh_outbox", "coalesce_group") && !self.split_inbox()
     }
 
-    /// Whether a received event that is not stored yet holds back the later events of its stream (facts §4).
+    /// Whether a received event that is not stored yet holds back the later events of its stream
+    /// (facts §4).
     ///
-    /// No schema object identifies this behavior, so we infer it from era E's recovery, which was released shortly after it.
+    /// No schema object identifies this behavior, so we infer it from era E's recovery, which was
+    /// released shortly after it.
     pub fn has_inbox_chain(&self) -> bool {
         self.recovery().follows_message && self.column("wh_inbox_state", "chain_emitted_at")
     }
 
-    /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index among the tables.
+    /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
+    /// among the tables.
     pub fn outbox_stream_index(&self) -> bool {
         self.table("idx_outbox_stream_run")
     }
@@ -120,8 +124,8 @@ impl Capabilities {
         self.table("wh_dead_letters_source_lookup_idx")
     }
 
-    /// Whether a projection item is late by its event's version rather than its id (facts §1.5). That change left no
-    /// sign in the catalog, but positions came with the next migration.
+    /// Whether a projection item is late by its event's version rather than its id (facts §1.5).
+    /// That change left no sign in the catalog, but positions came with the next migration.
     pub fn orders_by_version(&self) -> bool {
         self.column("wh_outbox", "emission_position")
     }
@@ -131,7 +135,8 @@ impl Capabilities {
         self.table("wh_dead_letters")
     }
 
-    /// The schema that holds the dead letters: the service's, or in era B `public`, which services share.
+    /// The schema that holds the dead letters: the service's, or in era B `public`, which services
+    /// share.
     pub fn dead_letter_home(&self) -> &str {
         if self.dead_letters_in_public {
             "public"
@@ -140,8 +145,8 @@ impl Capabilities {
         }
     }
 
-    /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it changed when campaigns
-    /// were added (facts §3.1), so we check for their table.
+    /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
+    /// changed when campaigns were added (facts §3.1), so we check for their table.
     pub fn recovery(&self) -> RecoveryRules {
         RecoveryRules {
             sweep_keeps_held: self.table("wh_dlq_probe_campaigns"),
@@ -175,12 +180,13 @@ impl Capabilities {
             return Ok(());
         }
         Err(Error::schema(format!(
-            "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or in public",
+            "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or \
+             in public",
             self.service
         ))
         .hint(
-            "upgrade the service's Whizbang library to June 2026 or later; until then, failing rows are \
-         retried indefinitely",
+            "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
+             rows are retried indefinitely",
         )
         .hint(format!(
             "run {} and {}, which work without dead letters",
@@ -189,8 +195,8 @@ impl Capabilities {
         )))
     }
 
-    /// Fails unless the work tables have the columns needed to put a row back. Values are mapped by column name, so a
-    /// renamed column would silently lose data.
+    /// Fails unless the work tables have the columns needed to put a row back. Values are mapped by
+    /// column name, so a renamed column would silently lose data.
     pub fn require_work_columns(&self) -> Result<()> {
         for (table, columns) in MAPPED {
             if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
@@ -207,7 +213,8 @@ impl Capabilities {
         Ok(())
     }
 
-    /// Fails unless our schema supports approvals, which implies everything else that changes and their record need.
+    /// Fails unless our schema supports approvals, which implies everything else that changes and
+    /// their record need.
     pub fn require_approvals(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.approvals {
@@ -256,8 +263,8 @@ impl Capabilities {
 }
 
 impl ReadTx<'_> {
-    /// Whether an optional check can read `table`. If the table exists but the role has no grant for it, the check is
-    /// noted as skipped, and the command ends with one warning.
+    /// Whether an optional check can read `table`. If the table exists but the role has no grant
+    /// for it, the check is noted as skipped, and the command ends with one warning.
     pub fn can_check(&self, table: &str) -> bool {
         self.capabilities.table(table) && self.is_granted(table)
     }

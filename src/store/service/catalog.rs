@@ -9,7 +9,8 @@ use crate::store::postgres::query::Query;
 use crate::store::postgres::statement::{Statement, statement};
 
 impl Query {
-    /// The SQL that is sent to this schema. `table` is one of [`tables`](Self::tables), with all of its columns.
+    /// The SQL that is sent to this schema. `table` is one of [`tables`](Self::tables), with all of
+    /// its columns.
     pub fn sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
         self.on_all_columns(schema, table).fitted(fit, schema)
     }

@@ -36,7 +36,8 @@ impl Store {
 
     /// Runs `work` in a read transaction on the single service in scope.
     ///
-    /// Fails with a usage error if the scope is not a single service, and with a schema error if there is no service.
+    /// Fails with a usage error if the scope is not a single service, and with a schema error if
+    /// there is no service.
     pub async fn read<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
@@ -45,8 +46,8 @@ impl Store {
         self.read_in(schema.as_deref(), work).await
     }
 
-    /// Runs `work` once for each service of the scope, each in a transaction of its own, in the order
-    /// of their names.
+    /// Runs `work` once for each service of the scope, each in a transaction of its own, in the
+    /// order of their names.
     pub async fn read_each<T>(
         &mut self,
         mut work: impl AsyncFnMut(&mut ReadTx<'_>) -> Result<T>,
@@ -90,8 +91,8 @@ impl Store {
         self.end_read(result).await
     }
 
-    /// Runs `work` in a read transaction on the named service, ignoring the scope. Fails with a schema error if there
-    /// is no such service.
+    /// Runs `work` in a read transaction on the named service, ignoring the scope. Fails with a
+    /// schema error if there is no such service.
     pub async fn read_of<T>(
         &mut self,
         service: &str,
@@ -100,8 +101,8 @@ impl Store {
         self.read_in(Some(service), work).await
     }
 
-    /// Runs `work` in a read transaction that needs no service, as doctor, migrate and the audit do. If a service can
-    /// be chosen, the transaction has its capabilities.
+    /// Runs `work` in a read transaction that needs no service, as doctor, migrate and the audit
+    /// do. If a service can be chosen, the transaction has its capabilities.
     pub async fn read_bare<T>(
         &mut self,
         work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
@@ -159,7 +160,8 @@ fn no_service() -> Error {
     ))
 }
 
-/// Chooses among the schemas with wh_outbox. The service's relations include those that era B left in public.
+/// Chooses among the schemas with wh_outbox. The service's relations include those that era B left
+/// in public.
 fn choose(
     relations: Vec<Relation>,
     Wanted {

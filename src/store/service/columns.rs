@@ -1,7 +1,8 @@
-//! Fills in the table, key and column placeholders of the generic statements in `writes/rows/`, using the catalog.
+//! Fills in the table, key and column placeholders of the generic statements in `writes/rows/`,
+//! using the catalog.
 //!
-//! Rows are inserted and updated by column name. A column that is unknown to this program, or missing from a record,
-//! gets its default, which is not always null.
+//! Rows are inserted and updated by column name. A column that is unknown to this program, or
+//! missing from a record, gets its default, which is not always null.
 
 use std::collections::BTreeSet;
 
@@ -237,8 +238,8 @@ impl Statement {
 
 /// The SQL expression for a column's value, taken from the row's image.
 ///
-/// Reading JSON as a record turns JSON null into SQL NULL. NOT NULL columns get their JSON null back. For `scope`, the
-/// image records which of the two it was.
+/// Reading JSON as a record turns JSON null into SQL NULL. NOT NULL columns get their JSON null
+/// back. For `scope`, the image records which of the two it was.
 fn value(column: &str) -> String {
     let name = quoted(column);
     match column {
@@ -250,8 +251,8 @@ fn value(column: &str) -> String {
     }
 }
 
-/// The SQL assignment for a column. It keeps the current value if the image lacks the column, and does not rewrite an
-/// unchanged body.
+/// The SQL assignment for a column. It keeps the current value if the image lacks the column, and
+/// does not rewrite an unchanged body.
 fn change(column: &str) -> String {
     let name = quoted(column);
     let value = value(column);

@@ -1,7 +1,9 @@
-//! Runs the operators' own SQL from the configuration file, which uses tables that only their service has.
+//! Runs the operators' own SQL from the configuration file, which uses tables that only their
+//! service has.
 //!
-//! This is the only SQL that we do not declare. Each query is a single statement in a read-only transaction
-//! with its own timeout, and errors are attributed to that query. Only the effect of a repair may write.
+//! This is the only SQL that we do not declare. Each query is a single statement in a read-only
+//! transaction with its own timeout, and errors are attributed to that query. Only the effect of a
+//! repair may write.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -18,8 +20,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
 
 queries! {
-    // Returns the rows of a configured query, which replaces the placeholder subquery, as text values by column. Long
-    // values are truncated so that a careless query cannot exhaust memory.
+    // Returns the rows of a configured query, which replaces the placeholder subquery, as text
+    // values by column. Long values are truncated so that a careless query cannot exhaust memory.
     ROWS = ["
         SELECT coalesce((
                    SELECT jsonb_object_agg(key, CASE WHEN octet_length(value) > 8000 THEN left(value, 2000) || '...' ELSE value END)
@@ -27,8 +29,8 @@ queries! {
           FROM (SELECT NULL) AS q"];
 }
 
-/// A row as text values by column name. Numbers keep all their digits, times are formatted as in JSON (RFC 3339 or
-/// `infinity`), and booleans are `true` or `false`.
+/// A row as text values by column name. Numbers keep all their digits, times are formatted as in
+/// JSON (RFC 3339 or `infinity`), and booleans are `true` or `false`.
 pub type ConfiguredRow = BTreeMap<String, Option<String>>;
 
 /// A configured query and its limits.
@@ -79,11 +81,14 @@ pub async fn each(
         .await
 }
 
-/// Builds the error for a change that depends on a failed query. An invalid query is a configuration error.
+/// Builds the error for a change that depends on a failed query. An invalid query is a
+/// configuration error.
 ///
-/// `unknown` completes "it is not known ..", and `section` locates the query, such as `[saga.checkout]`.
+/// `unknown` completes "it is not known ..", and `section` locates the query, such as
+/// `[saga.checkout]`.
 pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
-    // Earlier chunks of a bulk change may be committed, so the message makes no claim about what changed.
+    // Earlier chunks of a bulk change may be committed, so the message makes no claim about what
+    // changed.
     let message = format!("cannot determine {unknown}");
     if is_invalid_query(&error) {
         return Error::config(message)
@@ -103,7 +108,8 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
     explained.because(error)
 }
 
-/// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an attempt to write.
+/// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an
+/// attempt to write.
 fn is_invalid_query(error: &Error) -> bool {
     let code = error
         .source()
@@ -116,8 +122,8 @@ fn is_invalid_query(error: &Error) -> bool {
     error.status() == ExitStatus::Config || code.is_some_and(wrong)
 }
 
-/// Runs a repair statement and returns the number of affected rows. The arguments are bound as text, up to the highest
-/// one that it refers to.
+/// Runs a repair statement and returns the number of affected rows. The arguments are bound as
+/// text, up to the highest one that it refers to.
 pub(in crate::store) async fn effect(
     tx: &mut AuditedTx<'_>,
     sql: &str,
@@ -135,8 +141,8 @@ pub(in crate::store) async fn effect(
     tx.execute("run the repair", statement).await
 }
 
-/// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on its own lines because it
-/// may end in a comment.
+/// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on
+/// its own lines because it may end in a comment.
 pub(in crate::store) fn within(wrapper: Query, query: &str) -> String {
     let wrapper = wrapper.text();
     let query = query.trim_end().trim_end_matches(';');

@@ -1,5 +1,5 @@
-//! Exports and imports complete dead letters, whatever columns the table has. The database writes and parses the JSON,
-//! so values are preserved exactly.
+//! Exports and imports complete dead letters, whatever columns the table has. The database writes
+//! and parses the JSON, so values are preserved exactly.
 
 use std::time::Duration;
 
@@ -136,7 +136,8 @@ struct Count {
     count: i64,
 }
 
-/// Counts the dead letters that [`page`] will return over a whole export. Times out after two seconds.
+/// Counts the dead letters that [`page`] will return over a whole export. Times out after two
+/// seconds.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -155,8 +156,8 @@ pub async fn count(
     Ok(counted.count.unsigned_abs())
 }
 
-/// Reads one page of matching dead letters from `place` on, oldest first. `only` restricts them by id, and `admitted`
-/// comes from [`admitted`].
+/// Reads one page of matching dead letters from `place` on, oldest first. `only` restricts them by
+/// id, and `admitted` comes from [`admitted`].
 pub async fn page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -205,8 +206,8 @@ pub async fn page(
     Ok(page)
 }
 
-/// Estimates the next page's row limit from this page's row sizes. It asks for only a few more than fit, because the
-/// server serializes every requested row.
+/// Estimates the next page's row limit from this page's row sizes. It asks for only a few more than
+/// fit, because the server serializes every requested row.
 fn next_limit(seen: i64, bytes: usize) -> i64 {
     let size = i64::try_from(bytes).unwrap_or(i64::MAX) / seen.max(1);
     let room = PAGE_BYTES / size.max(1);
@@ -232,8 +233,8 @@ pub struct Arrival {
     pub same: bool,
 }
 
-/// Compares exported dead letters with the table. Returns one entry per line, in order: the comparison, or the reason
-/// why the table cannot store the line.
+/// Compares exported dead letters with the table. Returns one entry per line, in order: the
+/// comparison, or the reason why the table cannot store the line.
 pub async fn arrivals(
     tx: &mut ReadTx<'_>,
     lines: &[String],

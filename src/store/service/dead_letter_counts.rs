@@ -60,10 +60,11 @@ pub struct Counted {
     pub total: i64,
 }
 
-/// Counts the matching dead letters, streaming groups to `take` so that memory does not grow with the number of error
-/// texts.
+/// Counts the matching dead letters, streaming groups to `take` so that memory does not grow with
+/// the number of error texts.
 ///
-/// `limit` keeps the largest groups. Counting by error yields one group per error text and ignores the limit.
+/// `limit` keeps the largest groups. Counting by error yields one group per error text and ignores
+/// the limit.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,

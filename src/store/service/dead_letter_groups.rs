@@ -1,7 +1,7 @@
 //! Groups dead letters by error signature.
 //!
-//! Signatures are computed here, once per shape of text. The database does the rest, so we never hold all rows or all
-//! texts in memory.
+//! Signatures are computed here, once per shape of text. The database does the rest, so we never
+//! hold all rows or all texts in memory.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -46,8 +46,8 @@ pub struct Group {
     pub streams: i64,
     pub oldest: Instant,
     pub newest: Instant,
-    /// The generation in which the error first appeared, ignoring the filter. `None` if that was not looked for
-    /// or is not a build.
+    /// The generation in which the error first appeared, ignoring the filter. `None` if that was
+    /// not looked for or is not a build.
     pub new_in: Option<String>,
     /// Whether `new_in` is the latest generation.
     pub is_new: bool,
@@ -122,8 +122,8 @@ struct FirstAppearance {
     new_in: String,
 }
 
-/// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must be read, because
-/// the filter is empty or an error names no type.
+/// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must
+/// be read, because the filter is empty or an error names no type.
 async fn types_that_pass(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -166,7 +166,8 @@ pub async fn groups(
     let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
     // A text is returned once for each generation it appeared in.
     let mut numbers: HashMap<i64, i32> = HashMap::new();
-    // The filter may exclude an error's first appearance, so search all dead letters that could have the error.
+    // The filter may exclude an error's first appearance, so search all dead letters that could
+    // have the error.
     let types = if only_passing {
         None
     } else {

@@ -1,4 +1,5 @@
-//! Dead letter totals from a single scan: by status, reason and time, and how many need an operator.
+//! Dead letter totals from a single scan: by status, reason and time, and how many need an
+//! operator.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,8 +54,8 @@ pub struct DeadLetterTotals {
     rules: RecoveryRules,
 }
 
-/// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period. Set `by_hour` to use
-/// [`DeadLetterTotals::by_hour`].
+/// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period.
+/// Set `by_hour` to use [`DeadLetterTotals::by_hour`].
 pub async fn count(
     tx: &mut ReadTx<'_>,
     within: Option<Duration>,
@@ -114,8 +115,8 @@ impl DeadLetterTotals {
         counts.into_values().collect()
     }
 
-    /// Counts by failure reason, largest first. Excludes dead letters that are recovered, given up or back in their
-    /// queues.
+    /// Counts by failure reason, largest first. Excludes dead letters that are recovered, given up
+    /// or back in their queues.
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
         let statuses = unrecovered(self.rules);

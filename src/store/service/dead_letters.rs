@@ -33,8 +33,8 @@ queries! {
     REQUEUED = [sql!("service/dead_letters/put_back.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
-    // The dead letters among these that maintenance marked as recovered without running them (facts §1.17).
-    // $1 ids
+    // The dead letters among these that maintenance marked as recovered without running them
+    // (facts §1.17). $1 ids
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
@@ -56,7 +56,8 @@ struct ListedAt {
 
 /// Lists the matching dead letters by time. The filter's signatures and verdicts are not applied.
 ///
-/// `after` is the position at which the previous page ended, and whether a row at that position is still to be listed.
+/// `after` is the position at which the previous page ended, and whether a row at that position is
+/// still to be listed.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -107,7 +108,8 @@ pub struct ResolvedLetter {
     pub letter: DeadLetter,
     /// The schedule, if this is an occurrence that must run at most once.
     pub at_most_once: Option<String>,
-    /// Whether the message was parked when it was dead-lettered. The service's recovery preserves that (facts §3.1).
+    /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
+    /// that (facts §3.1).
     pub parked: bool,
 }
 
@@ -165,7 +167,8 @@ pub struct LetterMatches {
     pub unreadable: Vec<UnreadableLetter>,
 }
 
-/// Looks up each id as a dead letter id, or else as a message id, which yields all dead letters of that message.
+/// Looks up each id as a dead letter id, or else as a message id, which yields all dead letters of
+/// that message.
 pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
     let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
@@ -227,8 +230,8 @@ struct RequestedSource {
     about: LetterSource,
 }
 
-/// Finds all dead letters of the messages that these dead letter or message ids refer to, without error texts.
-/// Unreadable ones are returned separately.
+/// Finds all dead letters of the messages that these dead letter or message ids refer to, without
+/// error texts. Unreadable ones are returned separately.
 pub async fn of_same_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -307,8 +310,9 @@ struct PutBack {
     in_work: bool,
 }
 
-/// For each dead letter that the service has put back before, returns whether the message is still waiting or running.
-/// If not, it has probably run. This only works since the service began linking the two.
+/// For each dead letter that the service has put back before, returns whether the message is still
+/// waiting or running. If not, it has probably run. This only works since the service began linking
+/// the two.
 pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
@@ -318,8 +322,8 @@ pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
-/// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;
-/// otherwise it skips locked rows.
+/// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the
+/// lock timeout; otherwise it skips locked rows.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BTreeSet<Uuid>> {
     rows::lock(tx, "lock the dead letters", "wh_dead_letters", ids, wait).await
 }

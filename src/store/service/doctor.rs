@@ -25,7 +25,8 @@ queries! {
         JOIN public.wh_dead_letters AS twin USING (dead_letter_id)"],
         needs: ["wh_dead_letters", "public.wh_dead_letters"];
 
-    // Inbox rows that can never be claimed, because they have no state row (facts §1.3): how many, and the earliest.
+    // Inbox rows that can never be claimed, because they have no state row (facts §1.3): how many,
+    // and the earliest.
     STATELESS_INBOX = ["
         WITH stateless AS (
             SELECT i.message_id, i.received_at FROM stateless_inbox AS i
@@ -34,8 +35,9 @@ queries! {
                ARRAY(SELECT s.message_id FROM stateless AS s ORDER BY s.received_at, s.message_id LIMIT 5) AS earliest"],
         needs: ["wh_inbox_state"];
 
-    // Counts waiting outbox rows without a position and returns the earliest. A comparison with the last published position
-    // never shows them as published, so they may be published twice (facts §4).
+    // Counts waiting outbox rows without a position and returns the earliest. A comparison with the
+    // last published position never shows them as published, so they may be published twice
+    // (facts §4).
     UNPLACED_OUTBOX = ["
         WITH unplaced AS (
             SELECT w.message_id, w.created_at FROM outbox_part AS w WHERE w.processed_at IS NULL AND w.emission_position IS NULL
@@ -175,8 +177,8 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     Ok(Indexes { missing, invalid })
 }
 
-/// Whether the index applies to this schema. The table must have its columns, and where projections count `failures`,
-/// no index on `attempts` is needed (facts §1.4).
+/// Whether the index applies to this schema. The table must have its columns, and where projections
+/// count `failures`, no index on `attempts` is needed (facts §1.4).
 fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
     let has = |column| tx.capabilities().column(wanted.table, column);
     let superseded = wanted.columns == ["attempts"] && has("failures");
@@ -225,8 +227,8 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
         .map(Some)
 }
 
-/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions, or if only a
-/// part of the table was read and no such row was in it.
+/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no
+/// positions, or if only a part of the table was read and no such row was in it.
 pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);

@@ -30,8 +30,8 @@ columns!(DuePlace {
     dead_letter_id
 });
 
-/// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest first. The filter's
-/// signatures and verdicts are not applied.
+/// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest
+/// first. The filter's signatures and verdicts are not applied.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,

@@ -1,7 +1,7 @@
 //! Binds filters to SQL.
 //!
-//! Each table's filter is defined once, in a `passing*.sql` file that comes first in other statements, so lists,
-//! counts and changes see the same rows.
+//! Each table's filter is defined once, in a `passing*.sql` file that comes first in other
+//! statements, so lists, counts and changes see the same rows.
 
 use serde_json::{Value, json};
 use sqlx::types::Json;
@@ -38,8 +38,8 @@ impl FilterContext {
     }
 }
 
-/// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that SQL cannot
-/// evaluate.
+/// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that
+/// SQL cannot evaluate.
 pub(in crate::store) fn dead_letters(
     sql: Query,
     filter: &DeadLetterFilter,

@@ -1,7 +1,7 @@
 //! Searches messages and errors for a text.
 //!
-//! No index covers them, so each table is read in batches from its newest row until it ends, there are enough hits, or
-//! time runs out. This keeps every statement short.
+//! No index covers them, so each table is read in batches from its newest row until it ends, there
+//! are enough hits, or time runs out. This keeps every statement short.
 
 use std::time::{Duration, Instant as Clock};
 
@@ -219,8 +219,8 @@ impl Row {
     }
 }
 
-/// Searches one place until `end`. Running out of time is not an error. A place that the schema lacks counts as fully
-/// searched.
+/// Searches one place until `end`. Running out of time is not an error. A place that the schema
+/// lacks counts as fully searched.
 pub async fn search(
     tx: &mut ReadTx<'_>,
     place: Place,

@@ -17,10 +17,11 @@ queries! {
 /// The maximum number of rows to read.
 const ROWS: i64 = 10_000;
 
-/// Reads the rows of these streams in one table. In the inbox, only unstored events wait for each other (facts §4).
+/// Reads the rows of these streams in one table. In the inbox, only unstored events wait for each
+/// other (facts §4).
 ///
-/// Returns `None` if there are too many, or if the query takes over half a second. It can be slow because era C has no
-/// index on all rows of an outbox stream.
+/// Returns `None` if there are too many, or if the query takes over half a second. It can be slow
+/// because era C has no index on all rows of an outbox stream.
 pub async fn line(
     tx: &mut ReadTx<'_>,
     table: WorkTable,

@@ -6,7 +6,8 @@ pub const PASSING: &str = sql!("service/dead_letters/passing.sql");
 pub const SCOPED: &str = sql!("service/dead_letters/scoped.sql");
 /// Follows [`PASSING`], and adds whether a dead letter needs a decision.
 pub const NEEDS_DECISION: &str = sql!("service/dead_letters/needs_decision.sql");
-/// Follows [`PASSING`], and defines `matching`: what a change selects. The query's own parameters start at $23.
+/// Follows [`PASSING`], and defines `matching`: what a change selects. The query's own parameters
+/// start at $23.
 pub const MATCHING: &str = sql!("record/bulk/matching_dead_letters.sql");
 /// The messages that some dead letter ids or message ids refer to.
 pub const ASKED: &str = sql!("service/replay/asked.sql");
@@ -19,15 +20,16 @@ pub const UNPROCESSED_OUTBOX: &str = sql!("service/overview/rows_outbox.sql");
 pub const UNPROCESSED_INBOX: &str = sql!("service/overview/rows_inbox.sql");
 pub const UNPROCESSED_PERSPECTIVE: &str = sql!("service/overview/rows_perspective.sql");
 
-/// Runs `query` on the rows of each work table that pass a filter, which it reads as `passing`. Its own parameters
-/// start at $18.
+/// Runs `query` on the rows of each work table that pass a filter, which it reads as `passing`. Its
+/// own parameters start at $18.
 pub const fn on_work_rows(query: &'static str) -> [&'static str; 15] {
     around_work_rows("", query, "")
 }
 
 /// Like [`on_work_rows`], as a subquery between `before` and `after`.
 ///
-/// Inbox rows without a state row get a separate branch, so that they don't worsen the plan for the rest.
+/// Inbox rows without a state row get a separate branch, so that they don't worsen the plan for the
+/// rest.
 #[rustfmt::skip]
 pub const fn around_work_rows(
     before: &'static str,

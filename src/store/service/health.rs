@@ -1,5 +1,5 @@
-//! Reads the symptoms of problems in the service itself. A topic is skipped if the schema lacks what it needs, or if
-//! the role may not read that.
+//! Reads the symptoms of problems in the service itself. A topic is skipped if the schema lacks
+//! what it needs, or if the role may not read that.
 
 use uuid::Uuid;
 
@@ -39,7 +39,8 @@ columns!(Symptoms {
     attempts
 });
 
-/// How much to search for schedules, rewinds and projection items. The other topics always concern the whole service.
+/// How much to search for schedules, rewinds and projection items. The other topics always concern
+/// the whole service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Extent {
     Quick,
@@ -103,7 +104,8 @@ pub async fn symptoms(
     Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
 }
 
-/// Checks all topics. Prefetch [`ask_all`] first: that saves round trips, and a topic that fails doesn't affect the rest.
+/// Checks all topics. Prefetch [`ask_all`] first: that saves round trips, and a topic that fails
+/// doesn't affect the rest.
 pub async fn checkup(
     tx: &mut ReadTx<'_>,
     extent: Extent,
@@ -134,7 +136,8 @@ pub async fn checkup(
 
 #[derive(Clone, Debug, Default)]
 pub struct Checkup {
-    /// Each problem with its remedy, most urgent first, and the error of each topic that could not be checked.
+    /// Each problem with its remedy, most urgent first, and the error of each topic that could not
+    /// be checked.
     pub notes: Vec<String>,
     /// The topics that have a problem.
     pub affected: Vec<Topic>,

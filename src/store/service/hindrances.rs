@@ -1,5 +1,6 @@
-//! Causes of delay outside a message's stream: events without a commit sequence, partitions without an owner, and
-//! instances that claim nothing (facts §4). Each query is empty, and so free, if the schema lacks the feature.
+//! Causes of delay outside a message's stream: events without a commit sequence, partitions without
+//! an owner, and instances that claim nothing (facts §4). Each query is empty, and so free, if the
+//! schema lacks the feature.
 
 use std::collections::BTreeMap;
 
@@ -18,8 +19,9 @@ use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    // Counts outbox messages held back too long for their event's commit sequence (facts §4), and returns the earliest. The
-    // only symptom in the rows is a rising attempt count. An index covers the few events without a sequence.
+    // Counts outbox messages held back too long for their event's commit sequence (facts §4), and
+    // returns the earliest. The only symptom in the rows is a rising attempt count. An index covers
+    // the few events without a sequence.
     UNSTAMPED = ["
         SELECT count(*) AS count, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
         FROM wh_event_store AS e
@@ -30,7 +32,8 @@ queries! {
 
     PARTITIONS = [sql!("service/streams/partitions.sql")], needs: ["wh_partition_ownership", "wh_settings"];
 
-    // Lists the instances that the service gives no work, whether or not they are alive (facts §1.7).
+    // Lists the instances that the service gives no work, whether or not they are alive
+    // (facts §1.7).
     IDLE = ["
         SELECT i.instance_id, i.lifecycle_phase::text AS phase, i.startup_stage::int AS stage
         FROM wh_service_instances AS i
@@ -44,8 +47,8 @@ queries! {
                ) THEN wh_partition_map_is_valid() ELSE true END AS valid"],
         needs: ["wh_settings", "function wh_partition_map_is_valid"];
 
-    // Reads the hold deadline of outbox messages whose events have no commit sequence yet (facts §4).
-    // $1 ids
+    // Reads the hold deadline of outbox messages whose events have no commit sequence yet
+    // (facts §4). $1 ids
     HELD = ["
         SELECT w.message_id AS id, w.sequence_hold_until AS until
         FROM outbox_rows AS w
@@ -86,7 +89,8 @@ fn maps(tx: &ReadTx<'_>) -> bool {
     has.reads("wh_partition_ownership") && has.table("wh_settings") && has.split_inbox()
 }
 
-/// Whether any message of the service waits for its commit sequence, or the schema has a map of partition owners.
+/// Whether any message of the service waits for its commit sequence, or the schema has a map of
+/// partition owners.
 pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
     if maps(tx) || !stamps(tx) {
         return Ok(maps(tx));
@@ -97,7 +101,8 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
         .any(|held| held.first.is_some()))
 }
 
-/// Asks for the outbox messages of the service that wait until their events are stamped: a [`HeldBack`].
+/// Asks for the outbox messages of the service that wait until their events are stamped: a
+/// [`HeldBack`].
 pub(super) fn unstamped(tx: &ReadTx<'_>) -> Statement {
     statement(if stamps(tx) { UNSTAMPED } else { NOTHING })
 }

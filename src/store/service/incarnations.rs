@@ -1,4 +1,5 @@
-//! Dead letters in full: all incarnations of a message, their bodies, and the same ids in other schemas.
+//! Dead letters in full: all incarnations of a message, their bodies, and the same ids in other
+//! schemas.
 
 use std::collections::BTreeMap;
 
@@ -57,8 +58,8 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// Reads all dead letters of these messages, newest first. A dead letter id stands for its message. `whole_errors`
-/// includes the full error texts, which can be megabytes.
+/// Reads all dead letters of these messages, newest first. A dead letter id stands for its message.
+/// `whole_errors` includes the full error texts, which can be megabytes.
 pub async fn of_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],

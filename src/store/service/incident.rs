@@ -1,4 +1,5 @@
-//! Counts what happened within a window of time. Each function scans a table, so the caller sets a timeout.
+//! Counts what happened within a window of time. Each function scans a table, so the caller sets a
+//! timeout.
 
 use sqlx::FromRow;
 
@@ -102,7 +103,8 @@ pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Resul
     tx.rows("count the dead letters by customer", count).await
 }
 
-/// The dead letters that operators hold, counted by the note of that decision. The latest decision comes first.
+/// The dead letters that operators hold, counted by the note of that decision. The latest decision
+/// comes first.
 pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
     tx.capabilities().require_dead_letters()?;
     let filter = DeadLetterFilter {

@@ -36,7 +36,8 @@ pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
 
 pub(super) const DOING: &str = "list the instances";
 
-/// The query behind [`list`], for batching. If the service has a liveness function, that function alone decides.
+/// The query behind [`list`], for batching. If the service has a liveness function, that function
+/// alone decides.
 pub fn ask(tx: &ReadTx<'_>) -> Statement {
     statement(if tx.capabilities().function(RULE) {
         ALIVE_BY_RULE
@@ -61,8 +62,8 @@ struct Busy {
     others_work: bool,
 }
 
-/// Whether other programs may have used this server within `lately`. Sessions of other roles count as active if we
-/// cannot inspect them.
+/// Whether other programs may have used this server within `lately`. Sessions of other roles count
+/// as active if we cannot inspect them.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
     let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
     Ok(tx

@@ -22,8 +22,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    // The messages among these that a receptor has handled since a time. No index serves this, so it is read only while the
-    // table is small (see service/messages/unsearched.sql).
+    // The messages among these that a receptor has handled since a time. No index serves this, so
+    // it is read only while the table is small (see service/messages/unsearched.sql).
     // $1 messages  $2 since
     pub(in crate::store) RECEPTORS = ["
         SELECT DISTINCT r.event_id AS id
@@ -48,8 +48,8 @@ queries! {
     PARKED = [sql!("service/invariants/parked.sql")];
     TWO_INCARNATIONS = [sql!("service/invariants/two_incarnations.sql")], needs: ["wh_dead_letters"];
 
-    // Work rows that were claimed more often than the cap allows and never reported an error (facts §3.3).
-    // $1 limit  $2 the cap
+    // Work rows that were claimed more often than the cap allows and never reported an error
+    // (facts §3.3). $1 limit  $2 the cap
     PAST_CAP = ["
         SELECT w.id::text AS key,
                jsonb_build_object('table', w.name, 'stream_id', w.stream_id, 'attempts', w.attempts) AS details
@@ -61,8 +61,8 @@ queries! {
     BLOCKED_FOR_EVER = [sql!("service/invariants/blocked_for_ever.sql")];
     RECOVERED_PROJECTION = [sql!("service/invariants/recovered_projection.sql")], needs: ["wh_dead_letters"];
 
-    // Lists the message types that have a handler. A registry with only perspectives says nothing about what receptors
-    // handle.
+    // Lists the message types that have a handler. A registry with only perspectives says nothing
+    // about what receptors handle.
     HANDLED = ["
         SELECT DISTINCT a.message_type AS text
         FROM wh_message_associations AS a
@@ -74,8 +74,8 @@ queries! {
 
 /// The maximum number of rows read per query. Nothing is known about rows beyond it.
 const MAX_ROWS: i64 = 10_000;
-/// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is used if that is
-/// shorter.
+/// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is
+/// used if that is shorter.
 const MARGIN: Duration = Duration::from_secs(86_400);
 
 #[derive(Clone, Debug)]
@@ -88,10 +88,11 @@ pub struct Answer {
     pub at: Instant,
 }
 
-/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the default timeout.
+/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the
+/// default timeout.
 ///
-/// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction, so give each
-/// invariant its own.
+/// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction,
+/// so give each invariant its own.
 pub async fn ask(
     tx: &mut ReadTx<'_>,
     invariant: &Invariant,
@@ -259,8 +260,9 @@ struct Text {
 
 /// Finds recovered messages that are known to be lost.
 ///
-/// Processed rows are deleted just like lost ones, so only two cases are certain: a projection whose cursor shows no
-/// matching activity since, and an inbox row whose type has no handler (facts §6.11).
+/// Processed rows are deleted just like lost ones, so only two cases are certain: a projection
+/// whose cursor shows no matching activity since, and an inbox row whose type has no handler
+/// (facts §6.11).
 async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let capabilities = tx.capabilities();
     let associations = capabilities.table("wh_message_associations");

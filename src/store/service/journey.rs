@@ -38,8 +38,8 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// How far before and after a message to search, in seconds. The range widens in steps, so that a busy service still
-/// yields the nearest messages.
+/// How far before and after a message to search, in seconds. The range widens in steps, so that a
+/// busy service still yields the nearest messages.
 pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 /// A search stops at this many rows.
 const ENOUGH: usize = 200;
@@ -91,9 +91,11 @@ pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<V
     Ok(found)
 }
 
-/// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an error.
+/// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an
+/// error.
 ///
-/// No index finds a correlation, but ids begin with their time, so a range of the primary key bounds the search.
+/// No index finds a correlation, but ids begin with their time, so a range of the primary key
+/// bounds the search.
 pub async fn related(
     tx: &mut ReadTx<'_>,
     place: Place,

@@ -1,8 +1,9 @@
 //! Evaluates the parts of a filter that SQL cannot: signatures and verdicts.
 //!
-//! Rows with the same error, reason, attempts and type form a case. Each case is judged once, and the keys of the
-//! matching cases are passed to `passing*.sql`, so lists, counts and changes agree. If other incarnations of a message
-//! change a row's verdict, that row is passed as an exception: the case key followed by the row's key.
+//! Rows with the same error, reason, attempts and type form a case. Each case is judged once, and
+//! the keys of the matching cases are passed to `passing*.sql`, so lists, counts and changes agree.
+//! If other incarnations of a message change a row's verdict, that row is passed as an exception:
+//! the case key followed by the row's key.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -32,7 +33,8 @@ use crate::store::service::replay_facts::FORMER_DEATHS;
 queries! {
     DEAD_LETTERS = [PASSING, sql!("service/judged/dead_letters.sql")], needs: ["wh_dead_letters"];
 
-    // Lists the dead letters of the given cases, with their case keys, so that each can be judged by its message's history.
+    // Lists the dead letters of the given cases, with their case keys, so that each can be judged
+    // by its message's history.
     WHICH_DEAD_LETTERS = [PASSING, "
         SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
@@ -40,8 +42,8 @@ queries! {
         FROM passing AS d"],
         needs: ["wh_dead_letters"];
 
-    // Lists dead letters that belong to a schedule, with their case keys. The caller checks their metadata for an
-    // at-most-once guarantee. Occurrences only go through the outbox.
+    // Lists dead letters that belong to a schedule, with their case keys. The caller checks their
+    // metadata for an at-most-once guarantee. Occurrences only go through the outbox.
     ONCE_DEAD_LETTERS = [PASSING, "
         SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
                       coalesce(d.perspective_name, d.message_type)) AS key,
@@ -52,8 +54,8 @@ queries! {
 
     WORK_ROWS = on_work_rows(sql!("service/judged/work_rows.sql"));
 
-    // Lists one work table's schedule occurrences that are parked forever, with their case keys. The caller checks their
-    // metadata for an at-most-once guarantee.
+    // Lists one work table's schedule occurrences that are parked forever, with their case keys.
+    // The caller checks their metadata for an at-most-once guarantee.
     ONCE_WORK_ROWS = on_work_rows("
         SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
                       coalesce(p.message_type, p.perspective_name)) AS key,
@@ -61,16 +63,16 @@ queries! {
         FROM passing AS p
         WHERE p.scheduled_for = 'infinity' AND p.metadata::text ILIKE '%scheduleid%'");
 
-    // Lists one work table's rows of the given cases, with their case keys, so that each can be judged by its message's
-    // history.
+    // Lists one work table's rows of the given cases, with their case keys, so that each can be
+    // judged by its message's history.
     WHICH_WORK_ROWS = on_work_rows("
         SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
                       coalesce(p.message_type, p.perspective_name)) AS key,
                p.message_id AS id, p.source_table, p.message_id
         FROM passing AS p");
 
-    // Reads the dead letters of some messages. The source tables are listed because the index starts with that column.
-    // $1 messages
+    // Reads the dead letters of some messages. The source tables are listed because the index
+    // starts with that column. $1 messages
     DEATHS = ["
         SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id, left(d.error_text, 4000) AS error_text,
                d.attempts_when_dlq AS attempts
@@ -78,8 +80,8 @@ queries! {
         WHERE d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
         needs: ["wh_dead_letters"];
 
-    // Finds which of these dead letters belong to a schedule. The caller checks their metadata for an at-most-once
-    // guarantee.
+    // Finds which of these dead letters belong to a schedule. The caller checks their metadata for
+    // an at-most-once guarantee.
     // $1 ids
     SCHEDULES = ["
         SELECT d.dead_letter_id AS id, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
@@ -128,7 +130,8 @@ impl CaseRow {
     }
 }
 
-/// A different verdict for some rows of a case, because of earlier incarnations or an at-most-once guarantee.
+/// A different verdict for some rows of a case, because of earlier incarnations or an at-most-once
+/// guarantee.
 #[derive(Clone, Copy)]
 struct Exception {
     signature: Option<ErrorSignature>,
@@ -260,7 +263,8 @@ impl CaseRequest<'_> {
     }
 }
 
-/// Judges the dead letters that pass the rest of the filter. With `counts`, it also counts the verdicts.
+/// Judges the dead letters that pass the rest of the filter. With `counts`, it also counts the
+/// verdicts.
 pub(in crate::store) async fn dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -380,7 +384,8 @@ async fn judged(
         .once
         .retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
     if !found.once.is_empty() {
-        // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are compared here.
+        // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys
+        // are compared here.
         let rows: Vec<Scheduled> = tx
             .rows("check for messages that must run only once", once)
             .await?;
@@ -412,8 +417,8 @@ struct Death {
     attempts: Option<i32>,
 }
 
-/// The known deaths of messages. They come from dead letters, and from the audit log of replayed dead letters that the
-/// service has since deleted.
+/// The known deaths of messages. They come from dead letters, and from the audit log of replayed
+/// dead letters that the service has since deleted.
 #[derive(Debug, Default)]
 pub struct DeadLetterSeries(HashMap<Uuid, Vec<PastDeath>>);
 
@@ -426,8 +431,8 @@ struct PastDeath {
 }
 
 impl DeadLetterSeries {
-    /// Counts a message's tries in incarnations from the same table that ended with this signature, excluding the dead
-    /// letter `own`.
+    /// Counts a message's tries in incarnations from the same table that ended with this signature,
+    /// excluding the dead letter `own`.
     pub fn before(
         &self,
         table: &str,

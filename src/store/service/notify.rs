@@ -1,7 +1,7 @@
 //! Wakes the service's instances so that a change takes effect before their next poll (facts §5).
 //!
-//! Our own notifications are part of the transaction, so they are delivered only if it commits. The service's functions
-//! and triggers may only queue theirs, which we send after the commit.
+//! Our own notifications are part of the transaction, so they are delivered only if it commits. The
+//! service's functions and triggers may only queue theirs, which we send after the commit.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,8 @@ queries! {
         SELECT true FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
         needs: ["wh_settings"];
 
-    // Sends all queued notifications, whoever queued them. One call is enough, because others send those queued later.
+    // Sends all queued notifications, whoever queued them. One call is enough, because others send
+    // those queued later.
     QUEUED = ["SELECT ring_doorbells(10000)"], needs: ["function ring_doorbells"];
 
     // Notifies these instances when the transaction commits.
@@ -66,8 +67,8 @@ impl Notified {
     }
 }
 
-/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a stream has no live
-/// owner, or the service assigns partitions instead of streams.
+/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a
+/// stream has no live owner, or the service assigns partitions instead of streams.
 pub async fn work(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -102,8 +103,8 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<u
     Ok(live.len())
 }
 
-/// Sends the notifications that the service's functions queued in a committed transaction. Errors are ignored, because
-/// the change succeeded and the next call by any instance sends them.
+/// Sends the notifications that the service's functions queued in a committed transaction. Errors
+/// are ignored, because the change succeeded and the next call by any instance sends them.
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);

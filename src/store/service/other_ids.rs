@@ -66,8 +66,8 @@ struct IdRow {
     name: Option<String>,
 }
 
-/// Looks ids up as work rows, events, streams, operations, schedules, instances and entries in the audit log. Ids that no
-/// index finds are omitted.
+/// Looks ids up as work rows, events, streams, operations, schedules, instances and entries in the
+/// audit log. Ids that no index finds are omitted.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, OtherId>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());

@@ -35,7 +35,8 @@ pub struct WorkCounts {
     pub failed: i64,
     /// Poison candidates of any state.
     pub poison: i64,
-    /// Rows that may need an operator but that no index finds: their lease has no expiry, or their grouping is overdue.
+    /// Rows that may need an operator but that no index finds: their lease has no expiry, or their
+    /// grouping is overdue.
     pub hidden: i64,
     pub oldest: Option<Instant>,
     pub oldest_waiting: Option<Instant>,

@@ -37,8 +37,8 @@ pub struct Park {
 impl Park {
     /// Whether `row` is still as this park left it.
     ///
-    /// A different schedule means that someone else changed it. So does a different attempt count, even with the same
-    /// schedule, because parked rows are never claimed.
+    /// A different schedule means that someone else changed it. So does a different attempt count,
+    /// even with the same schedule, because parked rows are never claimed.
     pub fn holds(&self, row: &WorkRow) -> bool {
         self.message_id == row.message_id
             && self.source_table == row.table.name()
@@ -47,7 +47,8 @@ impl Park {
     }
 }
 
-/// Finds the parks of these messages that no later operation ended. Empty if the audit log is not readable.
+/// Finds the parks of these messages that no later operation ended. Empty if the audit log is not
+/// readable.
 pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Park>> {
     if message_ids.is_empty() {
         return Ok(Vec::new());
@@ -63,7 +64,8 @@ pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     ask(tx, LATEST, message_ids)
 }
 
-/// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these messages.
+/// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these
+/// messages.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
     ask(tx, CHANGED, message_ids)
 }

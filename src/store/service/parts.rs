@@ -1,7 +1,8 @@
 //! Reads only a part of a very large table, if the store's depth is bounded.
 //!
-//! A part is a range of an index. [`narrow`] finds its edge and notes what lies beyond it, and statements then stop at
-//! the [`cut`]. Without an edge they read everything, so old statistics never make a complete answer look partial.
+//! A part is a range of an index. [`narrow`] finds its edge and notes what lies beyond it, and
+//! statements then stop at the [`cut`]. Without an edge they read everything, so old statistics
+//! never make a complete answer look partial.
 
 use uuid::Uuid;
 
@@ -27,9 +28,9 @@ queries! {
         ORDER BY w.stream_id
         OFFSET $1::int LIMIT 1"];
 
-    // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one branch runs. Nearly all
-    // random ids sort after today's UUIDv7 (facts §1.9). They are not counted, so that they can't displace new ones.
-    // $20 dead letters before it  $21 the newest
+    // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one
+    // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
+    // counted, so that they can't displace new ones. $20 dead letters before it  $21 the newest
     DEAD_LETTERS = [PASSING, "
         (SELECT d.dead_letter_id FROM passing AS d
          WHERE $21 AND d.dead_letter_id < rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid
@@ -40,7 +41,8 @@ queries! {
 }
 
 const DOING: &str = "choose which part of a large table to read";
-/// Rows that are scattered over the table, or whose error texts are read, cost about this many times as much.
+/// Rows that are scattered over the table, or whose error texts are read, cost about this many
+/// times as much.
 const COSTLY: i32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +51,8 @@ pub enum Part {
     Outbox,
     /// The same, unless so few have failed that their index finds all of them quickly.
     Failed,
-    /// The scheduled outbox rows of the first streams. Streams stay whole, so their heads are the true ones.
+    /// The scheduled outbox rows of the first streams. Streams stay whole, so their heads are the
+    /// true ones.
     Scheduled,
     /// Dead letters, by default the newest.
     DeadLetters,
@@ -78,9 +81,11 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
     (*tx.capabilities().estimated_rows.get(table)? > i64::from(rows) * times).then_some(rows)
 }
 
-/// Narrows the transaction's scans to `part` if its table is very large. Returns whether that leaves something out.
+/// Narrows the transaction's scans to `part` if its table is very large. Returns whether that
+/// leaves something out.
 ///
-/// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is wrong.
+/// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is
+/// wrong.
 pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
     narrow_from(
         tx,
@@ -119,9 +124,12 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
     stop_at(tx, part, end, edge);
     let beyond = match part {
         Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
-        Part::Scheduled => format!(
-            "outbox streams beyond the first {few} scheduled messages, and messages that have no stream,"
-        ),
+        Part::Scheduled => {
+            format!(
+                "outbox streams beyond the first {few} scheduled messages, and messages that have \
+                 no stream,"
+            )
+        }
         Part::DeadLetters => all_but(end, half, "dead letters"),
     };
     leave_out(tx, &beyond);
@@ -142,7 +150,8 @@ pub(super) async fn narrow_dead_letters(
 
 /// Narrows a list that has to look into each dead letter.
 ///
-/// Returns what lies beyond the part instead of noting it, because a page that fills up earlier leaves nothing out.
+/// Returns what lies beyond the part instead of noting it, because a page that fills up earlier
+/// leaves nothing out.
 pub(super) async fn narrow_search(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -157,9 +166,11 @@ pub(super) async fn narrow_search(
     }
 }
 
-/// Stops scans after `rows` dead letters that meet the cheap conditions of the filter, and describes the rest, if any.
+/// Stops scans after `rows` dead letters that meet the cheap conditions of the filter, and
+/// describes the rest, if any.
 ///
-/// The other conditions choose among these. If they counted too, a search that matches nothing would read everything.
+/// The other conditions choose among these. If they counted too, a search that matches nothing
+/// would read everything.
 async fn stop_after(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,

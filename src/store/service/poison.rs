@@ -33,8 +33,8 @@ const INDEXED_ABOVE: i32 = 5;
 #[derive(Clone, Copy, Debug)]
 pub struct Candidates<'f> {
     pub filter: &'f WorkFilter,
-    /// Whether to apply the signature and verdict conditions up front. That scans all rows, and pays off when few of
-    /// many match. Otherwise the caller judges each page.
+    /// Whether to apply the signature and verdict conditions up front. That scans all rows, and
+    /// pays off when few of many match. Otherwise the caller judges each page.
     pub judged: bool,
     pub order: CandidateOrder,
 }
@@ -174,8 +174,8 @@ pub struct Counted {
 
 /// Counts the unprocessed rows with the Failed bit in all three tables.
 ///
-/// Each table's groups are streamed to `take`, so memory does not grow with the number of error texts. Counting by
-/// error yields one group per text.
+/// Each table's groups are streamed to `take`, so memory does not grow with the number of error
+/// texts. Counting by error yields one group per text.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,

@@ -80,8 +80,8 @@ pub const REQUEST: &str = "request";
 /// The verb for executing requests. A runner also needs the verbs of the changes themselves.
 pub const RUN: &str = "runner";
 
-/// The verb for sending the notifications that the service's functions queue during a change. Without its privileges,
-/// the service sends them a little later.
+/// The verb for sending the notifications that the service's functions queue during a change.
+/// Without its privileges, the service sends them a little later.
 pub const RING: &str = "ring";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,7 +99,8 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    /// The purposes that the session's role was set up for, judging by one privilege that only each of them has.
+    /// The purposes that the session's role was set up for, judging by one privilege that only each
+    /// of them has.
     pub fn of_role(privileges: &[Privilege]) -> Vec<Self> {
         let holds = |verb: &str, privilege: &str| {
             privileges
@@ -135,8 +136,8 @@ impl Purpose {
 
 /// Lists the privileges needed beyond reading, as (verb, kind, name, privilege).
 ///
-/// It excludes what called functions need in turn. No verb needs direct write access to the audit. Dead letter verbs
-/// are omitted unless `dead_letters` is set.
+/// It excludes what called functions need in turn. No verb needs direct write access to the audit.
+/// Dead letter verbs are omitted unless `dead_letters` is set.
 fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static str, &'static str)> {
     let mut needs = BTreeSet::new();
     let mut table = |verb: &'static str, name: &'static str, privileges: &[&'static str]| {
@@ -345,7 +346,8 @@ pub fn configured_sql<'a>(
     found
 }
 
-/// Lists the privileges that each verb needs on this service, and whether the session's role has them.
+/// Lists the privileges that each verb needs on this service, and whether the session's role has
+/// them.
 ///
 /// The service's tables can't be read in this transaction afterwards.
 pub async fn needed(
@@ -448,7 +450,8 @@ pub async fn missing_for(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>>
     ))
 }
 
-/// Returns the GRANT statements for those of the privileges that the role lacks, in as few statements as possible.
+/// Returns the GRANT statements for those of the privileges that the role lacks, in as few
+/// statements as possible.
 pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) -> Vec<String> {
     let lacking = privileges.filter(|one| !one.held);
     let mut objects: Vec<(String, String, Vec<&str>)> = Vec::new();
@@ -501,7 +504,8 @@ fn by_object<'a>(
         .collect()
 }
 
-/// The order of the GRANTs. Schemas come first, because the other privileges are of no use without them.
+/// The order of the GRANTs. Schemas come first, because the other privileges are of no use without
+/// them.
 const KINDS: [&str; 4] = ["schema", "table", "sequence", "function"];
 
 const ORDER: [&str; 6] = ["USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "EXECUTE"];

@@ -27,8 +27,8 @@ queries! {
         needs: ["wh_dead_letters"];
     DETAILS = [sql!("service/replay/details.sql")], needs: ["wh_dead_letters", "wh_message_deduplication"];
 
-    // Finds the events whose body is a complete message. A body without its envelope cannot be received (facts §3.6).
-    // $1 events
+    // Finds the events whose body is a complete message. A body without its envelope cannot be
+    // received (facts §3.6). $1 events
     EVENT_BODY = ["
         SELECT e.event_id AS id FROM events AS e WHERE e.event_id = ANY ($1) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
 
@@ -44,8 +44,8 @@ queries! {
         WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
 
-    // Reads error texts, to check whether a message that were dead-lettered more than once died the same way.
-    // $1 dead letters  $2 length of the error text
+    // Reads error texts, to check whether a message that were dead-lettered more than once died the
+    // same way. $1 dead letters  $2 length of the error text
     ERROR_TEXTS = ["
         SELECT d.dead_letter_id AS id, left(d.error_text, $2) AS text
         FROM wh_dead_letters AS d
@@ -108,7 +108,8 @@ pub fn ask_details(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> S
         .bind(tx.capabilities().orders_by_version())
 }
 
-/// Reads the details of these dead letters and related rows. Decoding failures are returned separately.
+/// Reads the details of these dead letters and related rows. Decoding failures are returned
+/// separately.
 pub async fn details(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
@@ -394,8 +395,9 @@ struct Death {
     error_text: Option<String>,
 }
 
-/// Counts, for each of these dead letters, how often its message died with the same source table, signature and
-/// generation. This includes dead letters that we replayed and the service has since deleted.
+/// Counts, for each of these dead letters, how often its message died with the same source table,
+/// signature and generation. This includes dead letters that we replayed and the service has since
+/// deleted.
 pub async fn deaths(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
@@ -444,7 +446,8 @@ pub async fn deaths(
             .filter(|letter| asked.contains(&letter.dead_letter_id))
         {
             let error = errors.get(&letter.dead_letter_id);
-            // An uninformative error, or a message removed before it failed, does not count as the same death.
+            // An uninformative error, or a message removed before it failed, does not count as the
+            // same death.
             let known = matches!(error, Some(Some(Some(_))));
             let others = letters
                 .iter()

@@ -1,4 +1,5 @@
-//! Reads what else a dead letter's stream has waiting as dead letters, and which received events have overtaken it.
+//! Reads what else a dead letter's stream has waiting as dead letters, and which received events
+//! have overtaken it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,7 +74,8 @@ impl StreamLetterRow {
     }
 }
 
-/// The statement of [`stream_letters`], to prefetch it. There is none if no dead letter has a stream.
+/// The statement of [`stream_letters`], to prefetch it. There is none if no dead letter has a
+/// stream.
 pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
     let streams: BTreeSet<Uuid> = letters
         .iter()
@@ -100,7 +102,8 @@ pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<St
     Some(ask)
 }
 
-/// Reads these dead letters as members of their streams, together with the other open dead letters there.
+/// Reads these dead letters as members of their streams, together with the other open dead letters
+/// there.
 pub async fn stream_letters(
     tx: &mut ReadTx<'_>,
     letters: &[&DeadLetter],
@@ -126,8 +129,8 @@ struct LaterEventsRow {
     follows_requeued: bool,
 }
 
-/// Looks for the events that follow received events which are not stored yet. Each dead letter comes with the time at
-/// which its message was received, if that is known.
+/// Looks for the events that follow received events which are not stored yet. Each dead letter
+/// comes with the time at which its message was received, if that is known.
 pub async fn later_events(
     tx: &mut ReadTx<'_>,
     letters: Vec<(Uuid, Option<Instant>)>,

@@ -1,5 +1,5 @@
-//! Resolves ids to dead letters and gathers evidence of which service owns them, from this schema and any others.
-//! [`crate::domain::replay::ownership`] judges the evidence.
+//! Resolves ids to dead letters and gathers evidence of which service owns them, from this schema
+//! and any others. [`crate::domain::replay::ownership`] judges the evidence.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,8 +30,8 @@ queries! {
         needs: ["wh_message_associations", "wh_service_config", "wh_dead_letters"];
     ELSEWHERE = [sql!("service/replay/elsewhere.sql")];
 
-    // Points the search_path at one schema for the following statements, and returns the previous path.
-    // $1 schema
+    // Points the search_path at one schema for the following statements, and returns the previous
+    // path. $1 schema
     LOOK_INTO = ["
         SELECT
             current_setting('search_path') AS path,
@@ -43,8 +43,8 @@ queries! {
 
     TRACES_ELSEWHERE = [sql!("service/replay/traces_elsewhere.sql")], needs: ["wh_message_deduplication"];
 
-    // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to that schema.
-    // $1 dead letters
+    // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to
+    // that schema. $1 dead letters
     COPIES_ELSEWHERE = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
@@ -67,7 +67,8 @@ pub struct ReplayCandidates {
 }
 
 impl ReplayCandidates {
-    /// Returns all dead letters of a message. `id` is tried as a dead letter id first, then as a message id.
+    /// Returns all dead letters of a message. `id` is tried as a dead letter id first, then as a
+    /// message id.
     pub fn of(&self, id: Uuid) -> &[Candidate] {
         let message = self.messages.get(&id).copied().unwrap_or(id);
         let of = |candidate: &Candidate| candidate.letter.source_id;
@@ -108,7 +109,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     }
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery().follows_message;
-    // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each other (facts §6.24).
+    // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each
+    // other (facts §6.24).
     let work = |letter: &DeadLetter| (letter.source_id, replay_table(letter));
     let mut newest: BTreeMap<_, (Instant, Uuid)> = BTreeMap::new();
     for letter in &letters {
@@ -118,7 +120,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         *died = (*died).max(letter.chronological_key());
     }
     for letter in letters {
-        // A trigger holds a dead letter once a newer one of the same message supersedes it (facts §6.32).
+        // A trigger holds a dead letter once a newer one of the same message supersedes it
+        // (facts §6.32).
         let superseded = has_trigger
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
@@ -147,7 +150,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     Ok(found)
 }
 
-/// Gathers evidence of ownership from this service's schema, and lists the schemas that may have more.
+/// Gathers evidence of ownership from this service's schema, and lists the schemas that may have
+/// more.
 async fn evidence_here(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],

@@ -1,4 +1,5 @@
-//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters or work rows.
+//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters
+//! or work rows.
 
 use std::collections::BTreeMap;
 
@@ -35,8 +36,8 @@ queries! {
 
     OF_WORK_ROWS = [sql!("service/rerun/of_work_rows.sql"), EVIDENCE];
 
-    // When these streams were purged. A marker for one projection is no purge of the stream (facts §1.17).
-    // $1 streams
+    // When these streams were purged. A marker for one projection is no purge of the stream
+    // (facts §1.17). $1 streams
     PURGED = ["
         SELECT p.stream_id, p.purged_at FROM purge_markers AS p WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
 }
@@ -91,7 +92,8 @@ pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<
 pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
 
 async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
-    // The statement reads these tables through shapes, which are empty without a grant. Asking notes that.
+    // The statement reads these tables through shapes, which are empty without a grant. Asking
+    // notes that.
     let tables = [
         PURGE_MARKERS,
         "wh_receptor_handled",

@@ -26,8 +26,8 @@ struct Setting {
     value: String,
 }
 
-/// How long after receipt maintenance deletes an unleased inbox row, even an unprocessed one. A setting that is not a
-/// number of days is a configuration error.
+/// How long after receipt maintenance deletes an unleased inbox row, even an unprocessed one. A
+/// setting that is not a number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(DAY));
     let setting: Option<Setting> = tx
@@ -38,10 +38,12 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     };
     value.trim().parse().map(days).map_err(|_| {
         Error::config(format!(
-            "cannot determine when the service deletes inbox rows: its setting {INBOX_RETENTION} is \
-             '{value}', which is not a number of days"
+            "cannot determine when the service deletes inbox rows: its setting {INBOX_RETENTION} \
+             is '{value}', which is not a number of days"
         ))
-        .hint(format!("set {INBOX_RETENTION} in wh_settings to a whole number of days"))
+        .hint(format!(
+            "set {INBOX_RETENTION} in wh_settings to a whole number of days"
+        ))
     })
 }
 

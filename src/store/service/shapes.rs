@@ -1,8 +1,8 @@
 //! Relations that present any schema of the service in the shape of the newest.
 //!
-//! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there just before the
-//! statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads all of a CTE if a row-level security
-//! policy of its table calls a volatile function.
+//! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there
+//! just before the statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads
+//! all of a CTE if a row-level security policy of its table calls a volatile function.
 
 use super::capabilities::Capabilities;
 use crate::store::postgres::depth::Cut;
@@ -88,8 +88,8 @@ const NO_ITEMS: &str = "
 const NO_OPERATIONS: &str =
     "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
 
-/// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape, its table, and the
-/// columns that statements read.
+/// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
+/// its table, and the columns that statements read.
 const OPTIONAL: [(&str, &str, &str); 8] = [
     (
         "emission_claims",
@@ -186,8 +186,9 @@ pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<
     fitted
 }
 
-/// A table with the columns that the statement may read. That is the table itself unless it lacks one of them, so
-/// most shapes cost the server nothing. A name counts wherever it occurs in the text, since a column too many is harmless.
+/// A table with the columns that the statement may read. That is the table itself unless it lacks
+/// one of them, so most shapes cost the server nothing. A name counts wherever it occurs in the
+/// text, since a column too many is harmless.
 fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
     let lacking: Vec<String> = stand_ins(table, schema)
         .iter()

@@ -16,8 +16,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Counts dead letters by tenant, or returns the tenant of each given one. A message without a scope has no tenant.
-    // $20 ids to return individually (null: count all)
+    // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
+    // scope has no tenant. $20 ids to return individually (null: count all)
     TENANTS = [PASSING, SCOPED, "
         SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
                count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest

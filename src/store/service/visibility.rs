@@ -1,4 +1,5 @@
-//! What keeps a session from seeing the service as it is: replication lag, row-level security and invalid text.
+//! What keeps a session from seeing the service as it is: replication lag, row-level security and
+//! invalid text.
 
 use std::time::Duration;
 
@@ -62,7 +63,8 @@ pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
         .0)
 }
 
-/// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they couldn't be searched.
+/// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they
+/// couldn't be searched.
 pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option<Vec<String>>> {
     if !tx.capabilities().dead_letters() {
         return Ok(None);
@@ -78,7 +80,8 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
 }
 
 impl Store {
-    /// Names the rows at fault if `error` was caused by invalid text. The server's own error doesn't.
+    /// Names the rows at fault if `error` was caused by invalid text. The server's own error
+    /// doesn't.
     pub async fn blame_invalid_text(&mut self, error: Error) -> Error {
         const SEARCH_LIMIT: Duration = Duration::from_secs(5);
 

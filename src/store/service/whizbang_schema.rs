@@ -1,9 +1,10 @@
 //! The ordered files of the stand-alone Whizbang schema, each with the shape it belongs to.
 //!
-//! They are for empty databases, the demo and tests, and are never applied to a live service. Released files never
-//! change: an existing schema is upgraded by running the later files.
+//! They are for empty databases, the demo and tests, and are never applied to a live service.
+//! Released files never change: an existing schema is upgraded by running the later files.
 
-/// A stopping point in the file sequence, matching the schema that services had at that time (facts §0).
+/// A stopping point in the file sequence, matching the schema that services had at that time
+/// (facts §0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
     /// August 2026, as version 0.1.0 made it.

@@ -30,7 +30,8 @@ pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Dec
     tx.keyed(FIND, "message_id", ask(ids)).await
 }
 
-/// Identifies a work row. The id alone is not enough, because it may be in two tables (facts §6.24).
+/// Identifies a work row. The id alone is not enough, because it may be in two tables
+/// (facts §6.24).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RowKey {
     pub table: WorkTable,
@@ -53,8 +54,8 @@ pub fn ask(ids: &[Uuid]) -> Statement {
     statement(BY_ID).bind(ids)
 }
 
-/// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;
-/// otherwise it skips locked rows.
+/// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to
+/// the lock timeout; otherwise it skips locked rows.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,

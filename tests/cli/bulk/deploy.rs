@@ -26,7 +26,8 @@ async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {
         let differing: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM {table} AS w
-                 JOIN wh_dead_letters AS d ON d.source_id = w.message_id AND d.source_table = '{table}'
+                 JOIN wh_dead_letters AS d ON d.source_id = w.message_id
+                   AND d.source_table = '{table}'
                  WHERE w.event_data::text IS DISTINCT FROM (d.envelope -> 'event_data')::text"
             ))
             .await;
@@ -79,8 +80,10 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
     assert_eq!(state(&db).await, (50, 50));
-    let linked = "SELECT count(*) FROM wh_outbox JOIN wh_dead_letters ON dead_letter_id = recovered_from_dead_letter_id
-         WHERE recovery_status = 1";
+    let linked = "SELECT count(*)
+                    FROM wh_outbox JOIN wh_dead_letters
+                    ON dead_letter_id = recovered_from_dead_letter_id
+                  WHERE recovery_status = 1";
     let linked: i64 = db.scalar(linked).await;
     assert!((1..=30).contains(&linked), "{linked} after the deploy");
     bodies_are_those_of_the_dead_letters(&db).await;

@@ -44,7 +44,8 @@ on_every_era!(
 );
 on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
 
-/// `count` dead letters over 20 streams; their messages are events, so that nothing about their order is unknown.
+/// `count` dead letters over 20 streams; their messages are events, so that nothing about their
+/// order is unknown.
 async fn fill(db: &TestDatabase, count: usize) {
     let one = db
         .insert(DeadLetter::outbox().message_type("Bulk.Placed"))
@@ -54,7 +55,8 @@ async fn fill(db: &TestDatabase, count: usize) {
          SELECT (jsonb_populate_record(d, jsonb_build_object(
              'dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid(),
              'stream_id', ('00000000-0000-4000-8000-' || lpad((g % 20)::text, 12, '0'))))).*
-         FROM wh_dead_letters AS d, generate_series(2, {count}) AS g WHERE d.dead_letter_id = '{one}'"
+         FROM wh_dead_letters AS d, generate_series(2, {count}) AS g
+           WHERE d.dead_letter_id = '{one}'"
     ))
     .await;
 }
@@ -91,7 +93,8 @@ fn totals(output: &Output) -> [u64; 5] {
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
 }
 
-/// The lines that mention a flag or a command, for screens whose other lines depend on timing or on random ids.
+/// The lines that mention a flag or a command, for screens whose other lines depend on timing or on
+/// random ids.
 #[track_caller]
 fn lines_with(text: &str, name: &str) -> String {
     let lines: Vec<&str> = text.lines().filter(|line| line.contains(name)).collect();
@@ -99,7 +102,8 @@ fn lines_with(text: &str, name: &str) -> String {
     lines.join("\n")
 }
 
-/// Matches a dead letter whose message is back. From era E on, it stays recovering until the message is handled.
+/// Matches a dead letter whose message is back. From era E on, it stays recovering until the
+/// message is handled.
 const IS_BACK: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
 
 /// Counts the messages in the outbox and the dead letters whose message is back.
@@ -265,7 +269,8 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     assert_eq!(state(&db).await, (30, 30));
     let by: String = db
         .scalar(
-            "SELECT body::jsonb #>> '{by,actor}' FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1",
+            "SELECT body::jsonb #>> '{by,actor}' \
+             FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1",
         )
         .await;
     assert_eq!(by, "bea");
@@ -281,7 +286,10 @@ async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
             Whizbang::new(&db).args(["operation", verb, &operation, "--yes", "-o", "json"]);
         assert_eq!(totals(&whizbang.run().expect_status(0))[1], done);
         let why: String = db
-            .scalar("SELECT body::jsonb #>> '{by,reason}' FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
+            .scalar(
+                "SELECT body::jsonb #>> '{by,reason}' \
+                 FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1",
+            )
             .await;
         assert_eq!(why, "the broker is back");
     }
@@ -383,7 +391,8 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
         .await;
     db.insert(Row::outbox().id(back)).await;
     db.execute(
-        "UPDATE wh_dead_letters SET envelope = '{}' WHERE source_id = (SELECT max(source_id::text)::uuid FROM wh_dead_letters)",
+        "UPDATE wh_dead_letters SET envelope = '{}' \
+         WHERE source_id = (SELECT max(source_id::text)::uuid FROM wh_dead_letters)",
     )
     .await;
     let done = replay(&db, &["--yes", "--chunk", "5"])
@@ -528,7 +537,10 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
 async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
     fill(&db, 25).await;
     let ids: String = db
-        .scalar("SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) FROM wh_dead_letters")
+        .scalar(
+            "SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) \
+             FROM wh_dead_letters",
+        )
         .await;
     let words = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
     program(&db, &[&words[..], &["--yes", "--max-items", "24"]].concat())
@@ -652,10 +664,14 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     fill(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
-        "UPDATE wh_dead_letters AS d SET recovery_status = change.status, operator_disposition = change.disposition,
-                next_recovery_at = change.next_at, generation = change.generation, dead_lettered_by = change.instance
-         FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY dead_letter_id) AS nth FROM wh_dead_letters) AS one
-         JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid), (2, 2, 0, NULL, 'old', NULL), (3, 0, 0, now() + interval '1h', 'old', NULL),
+        "UPDATE wh_dead_letters AS d
+           SET recovery_status = change.status, operator_disposition = change.disposition,
+                next_recovery_at = change.next_at, generation = change.generation,
+                  dead_lettered_by = change.instance
+         FROM (SELECT dead_letter_id, row_number() OVER (ORDER BY dead_letter_id) AS nth
+           FROM wh_dead_letters) AS one
+         JOIN (VALUES (1, 2, 2, NULL, 'old', '{instance}'::uuid), (2, 2, 0, NULL, 'old', NULL), (3,
+           0, 0, now() + interval '1h', 'old', NULL),
                       (4, 0, 0, NULL, 'old', NULL), (5, 0, 0, now() - interval '1h', 'new', NULL))
              AS change (nth, status, disposition, next_at, generation, instance) USING (nth)
          WHERE one.dead_letter_id = d.dead_letter_id"
@@ -668,7 +684,8 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
                 .generation("old"),
         )
         .await;
-    let newest = "UPDATE wh_dead_letters SET dead_letter_id = 'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
+    let newest = "UPDATE wh_dead_letters SET dead_letter_id = \
+                  'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
     db.execute(newest).await;
     let observed = db.era() != Era::B;
     if observed {
@@ -709,7 +726,8 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
     let mut screens = Screens::per_era();
     fill(&db, 4).await;
     db.execute(
-        "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no room'; END $$;
+        "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$
+           BEGIN RAISE 'no room'; END $$;
          CREATE TRIGGER no_room BEFORE INSERT ON whizbang_operator.audit FOR EACH ROW
              WHEN ((NEW.body::jsonb ->> 'chunk')::int >= 2) EXECUTE FUNCTION public.full()",
     )

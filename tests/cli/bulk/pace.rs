@@ -96,9 +96,11 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         "{}",
         output.stderr
     );
-    // The canary stays with the operation. Resuming implies a fix, which other messages have to prove.
+    // The canary stays with the operation. Resuming implies a fix, which other messages have to
+    // prove.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
-    let time_passes = "DELETE FROM wh_service_instances; UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
+    let time_passes = "DELETE FROM wh_service_instances; \
+                       UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
     db.execute(time_passes).await;
     let (again, _) = work(&db, resume(), |_| Step::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
@@ -145,7 +147,8 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     db.execute(
         "UPDATE wh_dead_letters SET error_text = 'System.IO.IOException: rare'
          WHERE dead_letter_id IN (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
-             WHERE stream_id::text LIKE '00000000-0000-4000-8000-00000000001%' ORDER BY stream_id, source_id LIMIT 2)",
+             WHERE stream_id::text LIKE '00000000-0000-4000-8000-00000000001%'
+               ORDER BY stream_id, source_id LIMIT 2)",
     )
     .await;
     replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
@@ -154,8 +157,10 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     let streams: i64 = db
         .scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox")
         .await;
-    let rare: i64 = db.scalar(
-            "SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3) AND error_text LIKE '%rare'",
+    let rare: i64 = db
+        .scalar(
+            "SELECT count(*) FROM wh_dead_letters \
+             WHERE recovery_status IN (1, 3) AND error_text LIKE '%rare'",
         )
         .await;
     assert_eq!((streams, rare), (6, 2));
@@ -175,7 +180,8 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     // The first of every stream cannot be put back.
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
-             (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters ORDER BY stream_id, source_id)",
+         (SELECT DISTINCT ON (stream_id) dead_letter_id FROM wh_dead_letters
+           ORDER BY stream_id, source_id)",
     )
     .await;
     let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
@@ -309,15 +315,16 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     fill(&db, 40).await;
     // Items refused at planning time do not count as drift.
     db.execute(
-        "UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 2 WHERE dead_letter_id IN
-             (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 10)",
+        "UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 2
+           WHERE dead_letter_id IN
+         (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 10)",
     )
     .await;
     let operation = plan(&db);
     let other = plan(&db);
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
-             (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id DESC LIMIT 20)",
+         (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id DESC LIMIT 20)",
     )
     .await;
     let apply = |operation: &str, most: &str| {
@@ -448,7 +455,8 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     }
     // Somebody handles other types, and nobody this one.
     db.execute(
-        "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
+        "INSERT INTO wh_message_associations (message_type, association_type, target_name,
+           service_name)
          VALUES ('Other', 'receptor', 'OtherHandler', 'orders')",
     )
     .await;

@@ -27,8 +27,11 @@ async fn planned(db: &TestDatabase) -> String {
 }
 
 async fn letters(db: &TestDatabase) -> String {
-    db.scalar("SELECT md5(string_agg(d::text, E'\n' ORDER BY d.dead_letter_id)) FROM wh_dead_letters AS d")
-        .await
+    db.scalar(
+        "SELECT md5(string_agg(d::text, E'\n' ORDER BY d.dead_letter_id)) \
+         FROM wh_dead_letters AS d",
+    )
+    .await
 }
 
 async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabase) {
@@ -47,7 +50,10 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
     record_is_whole(&db, 40).await;
     // The record has them as they were before.
     let before: i64 = db
-        .scalar("SELECT count(*) FROM whizbang_operator.items WHERE before ->> 'recovery_status' = '0' AND before ->> 'operator_notes' IS NULL")
+        .scalar(
+            "SELECT count(*) FROM whizbang_operator.items \
+             WHERE before ->> 'recovery_status' = '0' AND before ->> 'operator_notes' IS NULL",
+        )
         .await;
     assert_eq!(before, 40);
 }
@@ -55,7 +61,8 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
 async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
     fill(&db, 40).await;
     db.execute(
-        "UPDATE wh_dead_letters SET operator_notes = 'mine', next_recovery_at = now() + interval '1 hour'",
+        "UPDATE wh_dead_letters SET operator_notes = 'mine', \
+         next_recovery_at = now() + interval '1 hour'",
     )
     .await;
     let before = letters(&db).await;
@@ -121,7 +128,8 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     let states: String = db
         .scalar(
             "SELECT string_agg(recovery_status || ' ' || operator_disposition || ' '
-                 || regexp_replace(operator_notes, E'\\n.*: ', ' + '), ', ' ORDER BY source_id) FROM wh_dead_letters",
+             || regexp_replace(operator_notes, E'\\n.*: ', ' + '), ', ' ORDER BY source_id)
+               FROM wh_dead_letters",
         )
         .await;
     assert!(states.starts_with("2 2 mine"), "{states}");

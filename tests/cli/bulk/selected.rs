@@ -1,4 +1,5 @@
-//! Selecting by filter works like selecting by id: same items, same warnings, and one transaction if that is enough.
+//! Selecting by filter works like selecting by id: same items, same warnings, and one transaction
+//! if that is enough.
 
 use serde_json::json;
 
@@ -191,7 +192,12 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             }
             terminal.send("y\r");
             terminal.finish().expect_status(3);
-            let recorded: Vec<i64> = db.scalar("SELECT ARRAY[matched, done, skipped] FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1").await;
+            let recorded: Vec<i64> = db
+                .scalar(
+                    "SELECT ARRAY[matched, done, skipped] \
+                     FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1",
+                )
+                .await;
             assert_eq!(recorded, [4, 2, 2], "{name}");
         }
     }

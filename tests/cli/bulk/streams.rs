@@ -28,7 +28,8 @@ on_every_era!(
     a_separately_parked_row_stays_parked,
 );
 
-/// A stream with six outbox rows, of which the third is stuck, six projection rows and two inbox rows; and another.
+/// A stream with six outbox rows, of which the third is stuck, six projection rows and two inbox
+/// rows; and another.
 async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
     let stream = Uuid::now_v7();
     let mut outbox = Vec::new();
@@ -216,7 +217,10 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         db.insert(work).await;
     }
     let ids: String = db
-        .scalar("SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) FROM wh_dead_letters")
+        .scalar(
+            "SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) \
+             FROM wh_dead_letters",
+        )
         .await;
     for words in [
         &["replay", "--table", "perspective", "--all"][..],
@@ -229,7 +233,8 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         let events: Vec<Uuid> = db
             .scalar(&format!(
                 "SELECT array_agg(w.event_id ORDER BY i.ordinal) FROM whizbang_operator.items AS i
-                 JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id WHERE i.operation_id = '{operation}'"
+                 JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id
+                   WHERE i.operation_id = '{operation}'"
             ))
             .await;
         assert!(
@@ -276,8 +281,11 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
         .run()
         .expect_status(0);
     assert_eq!(totals(&nothing)[0], 0);
-    db.execute("DELETE FROM wh_outbox WHERE message_id = (SELECT message_id FROM wh_outbox ORDER BY created_at DESC LIMIT 1)")
-        .await;
+    db.execute(
+        "DELETE FROM wh_outbox WHERE message_id = (SELECT message_id FROM wh_outbox \
+         ORDER BY created_at DESC LIMIT 1)",
+    )
+    .await;
     let after: String = db
         .scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w")
         .await;

@@ -22,7 +22,7 @@ on_every_era!(
 
 /// Stops every replay in the middle of its chunk.
 const STREAMS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
-                         FROM generate_series(0, 63) AS lane";
+                       FROM generate_series(0, 63) AS lane";
 
 /// A large replay is split over two connections.
 const TWO_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
@@ -112,7 +112,8 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
     db.execute(
         "CREATE FUNCTION wait_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$
          BEGIN PERFORM pg_advisory_xact_lock_shared(4711); RETURN NULL; END $$;
-         CREATE CONSTRAINT TRIGGER wait_at_commit AFTER INSERT ON wh_outbox DEFERRABLE INITIALLY DEFERRED
+         CREATE CONSTRAINT TRIGGER wait_at_commit AFTER INSERT
+           ON wh_outbox DEFERRABLE INITIALLY DEFERRED
          FOR EACH ROW EXECUTE FUNCTION wait_at_commit()",
     )
     .await;
@@ -144,7 +145,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     let holder = hold(
         &db,
         "SELECT FROM wh_dead_letters WHERE dead_letter_id =
-             (SELECT id FROM whizbang_operator.members WHERE ordinal = 0) FOR UPDATE",
+         (SELECT id FROM whizbang_operator.members WHERE ordinal = 0) FOR UPDATE",
     )
     .await;
     let applying = resume(&db, &operation).spawn();
@@ -164,8 +165,9 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()")
         .await;
     db.execute(
-        "UPDATE wh_dead_letters SET stream_id = (SELECT min(stream_id::text)::uuid FROM wh_dead_letters)
-                 WHERE source_id IN (SELECT source_id FROM wh_dead_letters ORDER BY stream_id LIMIT 15)",
+        "UPDATE wh_dead_letters SET stream_id = (SELECT min(stream_id::text)::uuid
+           FROM wh_dead_letters)
+         WHERE source_id IN (SELECT source_id FROM wh_dead_letters ORDER BY stream_id LIMIT 15)",
     )
     .await;
     let operation = plan(&db);
@@ -224,7 +226,8 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
     let out_of_order: i64 = db
         .scalar(
             "SELECT count(*) FROM (
-                 SELECT message_id < lag(message_id) OVER (PARTITION BY stream_id ORDER BY created_at, message_id) AS before
+                 SELECT message_id < lag(message_id) OVER (PARTITION BY stream_id
+                   ORDER BY created_at, message_id) AS before
                  FROM wh_outbox WHERE message_type = 'Bulk.Placed'
              ) AS message WHERE before",
         )
@@ -237,7 +240,10 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
     fill(&db, 30).await;
     let operation = plan(&db);
     let held: uuid::Uuid = db
-        .scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY stream_id DESC, source_id DESC LIMIT 1")
+        .scalar(
+            "SELECT dead_letter_id FROM wh_dead_letters ORDER BY stream_id DESC, source_id DESC \
+             LIMIT 1",
+        )
         .await;
     let holder = hold(&db, STREAMS).await;
     let applying = resume(&db, &operation)

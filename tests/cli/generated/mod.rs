@@ -1,5 +1,5 @@
-//! Files that are made from whizbang itself: completions, docs/fields.md. Each must be what whizbang
-//! makes now; `WHIZBANG_BLESS=1 cargo test --test cli generated` writes them anew.
+//! Files that are made from whizbang itself: completions, docs/fields.md. Each must be what
+//! whizbang makes now; `WHIZBANG_BLESS=1 cargo test --test cli generated` writes them anew.
 
 pub mod promise;
 

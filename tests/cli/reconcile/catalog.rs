@@ -104,9 +104,11 @@ async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
 async fn a_lease_skew_is_refused_by_the_version() {
     let (db, id) = paid("PAID").await;
     // Another driver writes while the participants are asked.
-    let moves = "WITH moved AS (SELECT 1) SELECT count(*) > 0 AS durable FROM captures WHERE checkout = $1::uuid";
+    let moves = "WITH moved AS (SELECT 1) SELECT count(*) > 0 AS durable FROM captures \
+                 WHERE checkout = $1::uuid";
     let config = by_policy("compensate").replace(
-        "SELECT count(*) > 0 AS durable, count(*) < 2 AS unique, count(*) AS captures FROM captures WHERE checkout = $1::uuid",
+        "SELECT count(*) > 0 AS durable, count(*) < 2 AS unique, count(*) AS captures \
+         FROM captures WHERE checkout = $1::uuid",
         &format!("{moves} AND pg_sleep(0.6) IS NOT NULL"),
     );
     let args = [

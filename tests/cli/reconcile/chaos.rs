@@ -1,4 +1,5 @@
-//! Whatever breaks, each saga comes to its end or to a failed compensation with a finding, and nothing is done twice.
+//! Whatever breaks, each saga comes to its end or to a failed compensation with a finding, and
+//! nothing is done twice.
 
 use std::time::Duration;
 
@@ -12,13 +13,18 @@ use crate::support::screens::Screens;
 async fn all_is_settled(db: &TestDatabase) {
     let open: i64 = db
         .scalar(
-            "SELECT count(*) FROM checkouts AS c WHERE state <> ALL ('{COMPLETED,FAILED,COMPENSATED}') AND NOT EXISTS (
-                SELECT FROM whizbang_operator.findings AS f WHERE f.saga_id = c.id::text AND f.state = 'open'
-                    AND f.invariant = 'checkout:compensation-failed')",
+            "SELECT count(*) FROM checkouts AS c
+               WHERE state <> ALL ('{COMPLETED,FAILED,COMPENSATED}') AND NOT EXISTS (
+             SELECT FROM whizbang_operator.findings AS f
+               WHERE f.saga_id = c.id::text AND f.state = 'open'
+                 AND f.invariant = 'checkout:compensation-failed')",
         )
         .await;
     let twice: i64 = db
-        .scalar("SELECT count(*) FROM (SELECT FROM refunds GROUP BY checkout HAVING count(*) > 1) AS twice")
+        .scalar(
+            "SELECT count(*) FROM (SELECT FROM refunds \
+             GROUP BY checkout HAVING count(*) > 1) AS twice",
+        )
         .await;
     assert_eq!((open, twice), (0, 0));
 }
@@ -40,7 +46,8 @@ async fn a_reconciler_killed_within_a_statement_leaves_it_to_the_next() {
         .args(["reconcile", "checkout"])
         .args(APPLY.iter().copied());
     let running = program.spawn();
-    let making = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%slowly%' AND pid <> pg_backend_pid())";
+    let making = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
+                  query LIKE '%slowly%' AND pid <> pg_backend_pid())";
     db.until(&format!("SELECT {making}")).await;
     running.signal(Signal::SIGKILL);
     running.wait();

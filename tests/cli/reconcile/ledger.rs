@@ -73,7 +73,8 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         output.stdout
     );
     assert_eq!(output.json()["summary"]["not_yet_reported"], 1);
-    let findings = "SELECT count(*) FROM whizbang_operator.findings WHERE invariant = 'checkout:ledger' AND state = 'open'";
+    let findings = "SELECT count(*) FROM whizbang_operator.findings \
+                    WHERE invariant = 'checkout:ledger' AND state = 'open'";
     assert_eq!(db.scalar::<i64>(findings).await, 4);
 }
 
@@ -127,7 +128,8 @@ async fn an_empty_or_ambiguous_report_changes_no_finding() {
     let other = captured(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
     compared(&db, &good, &["--as-of", "now"]).expect_status(0);
-    let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' ORDER BY saga_id) FROM whizbang_operator.findings";
+    let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' \
+                    ORDER BY saga_id) FROM whizbang_operator.findings";
     let before: String = db.scalar(findings).await;
     let now = ["--as-of", "now"];
     let cases: [(String, &[&str]); 12] = [

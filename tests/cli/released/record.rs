@@ -168,7 +168,8 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
             "{id}"
         );
         let mut progress = *expected;
-        // A message that was handed over to the service is pending until the service has put it back.
+        // A message that was handed over to the service is pending until the service has put it
+        // back.
         let handed_over = row["items"]
             .as_array()
             .unwrap()
@@ -241,8 +242,8 @@ async fn a_kept_plan_is_applied(fixture: Fixture) {
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
     let back = format!(
         "SELECT count(*) FROM whizbang_operator.items JOIN orders.wh_outbox USING (message_id)
-           JOIN orders.wh_dead_letters USING (dead_letter_id)
-          WHERE operation_id = '{}' AND recovery_status = {}",
+          JOIN orders.wh_dead_letters USING (dead_letter_id)
+         WHERE operation_id = '{}' AND recovery_status = {}",
         plan.id,
         fixture.db.era().status_once_back()
     );
@@ -255,11 +256,15 @@ async fn as_before(db: &TestDatabase, operation: &str) -> u64 {
     let count: i64 = db
         .scalar(&format!(
             "SELECT count(*) FROM whizbang_operator.items AS i
-              WHERE operation_id = '{operation}' AND result = 'done' AND (
-                    EXISTS (SELECT FROM orders.wh_outbox AS o WHERE o.message_id = i.message_id
-                               AND to_jsonb(o) = to_jsonb(jsonb_populate_record(NULL::orders.wh_outbox, before)))
-                 OR EXISTS (SELECT FROM orders.wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id
-                               AND to_jsonb(d) = to_jsonb(jsonb_populate_record(NULL::orders.wh_dead_letters, before))))"
+             WHERE operation_id = '{operation}' AND result = 'done' AND (
+                   EXISTS (SELECT FROM orders.wh_outbox AS o WHERE o.message_id = i.message_id
+                              AND to_jsonb(o) =
+                                to_jsonb(jsonb_populate_record(NULL::orders.wh_outbox, before)))
+                OR EXISTS (SELECT FROM orders.wh_dead_letters AS d
+                  WHERE d.dead_letter_id = i.dead_letter_id
+                              AND to_jsonb(d) =
+                                to_jsonb(jsonb_populate_record(NULL::orders.wh_dead_letters,
+                                before))))"
         ))
         .await;
     count.try_into().unwrap()

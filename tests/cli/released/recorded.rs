@@ -1,4 +1,5 @@
-//! What the database of each release holds, and what should happen when the current version uses it.
+//! What the database of each release holds, and what should happen when the current version uses
+//! it.
 
 use crate::support::release::Release;
 
@@ -10,7 +11,8 @@ pub struct Recorded {
     pub migrations: &'static [u64],
     /// The number of audit records and the hash of the last one, which covers all earlier records.
     pub chain: (usize, &'static str),
-    /// Id, action, state and totals of all operations, oldest first. The first two park and promote `message`.
+    /// Id, action, state and totals of all operations, oldest first. The first two park and promote
+    /// `message`.
     pub operations: &'static [(&'static str, &'static str, &'static str, Totals)],
     pub ticket_of_promote: Option<&'static str>,
     pub message: &'static str,

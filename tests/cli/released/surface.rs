@@ -1,4 +1,5 @@
-//! Command lines from each release still work, by alias if necessary, and exit codes keep their meaning.
+//! Command lines from each release still work, by alias if necessary, and exit codes keep their
+//! meaning.
 
 use std::collections::BTreeMap;
 
@@ -110,7 +111,8 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
     assert_eq!(kept, Vec::<String>::new());
 }
 
-/// Whole command lines cover what lists of names cannot: short flags, value formats, repetition and optional arguments.
+/// Whole command lines cover what lists of names cannot: short flags, value formats, repetition and
+/// optional arguments.
 #[test]
 fn command_lines_are_still_understood() {
     let lines = Release::FIRST.read("command-lines.txt");

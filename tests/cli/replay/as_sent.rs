@@ -162,7 +162,11 @@ async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) 
     // Without an aggregate id, the service makes the message a stream of its own.
     let [alone] = Message::events();
     let letter = alone.import(&db, BrokerImport::default()).await;
-    db.execute(&format!("UPDATE wh_dead_letters SET envelope = envelope #- '{{event_data,h,0,md}}' WHERE dead_letter_id = '{letter}'")).await;
+    db.execute(&format!(
+        "UPDATE wh_dead_letters SET envelope = envelope #- '{{event_data,h,0,md}}' \
+         WHERE dead_letter_id = '{letter}'"
+    ))
+    .await;
     done(&db, letter, &[]);
     assert_eq!(
         alone.identity_in(&db, "wh_inbox").await.unwrap().stream_id,
@@ -245,7 +249,8 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
         db.execute("UPDATE wh_dead_letters SET failure_reason = 5")
             .await;
         db.execute(&format!(
-            "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
+            "INSERT INTO wh_message_associations (message_type, association_type, target_name,
+               service_name)
              VALUES ('{}', 'perspective', 'Typing', 'orders')",
             MessageKind::EphemeralEvent.type_name()
         ))

@@ -1,4 +1,5 @@
-//! Replay where the service's own recovery keeps what a message was, and its dead letter follows the message (eras E, E+).
+//! Replay where the service's own recovery keeps what a message was, and its dead letter follows
+//! the message (eras E, E+).
 
 use serde_json::{Value, json};
 use uuid::Uuid;

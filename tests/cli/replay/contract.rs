@@ -1,5 +1,5 @@
-//! Before era E a replay is our own statement; it equals the service's recover_dead_letter in everything but the columns
-//! that are listed here.
+//! Before era E a replay is our own statement; it equals the service's recover_dead_letter in
+//! everything but the columns that are listed here.
 
 use super::{OUT_OF_ORDER, dead_letter, differing, done, inbox_row, row};
 use crate::support::data::{DeadLetter, WorkTable};
@@ -22,7 +22,8 @@ on_eras!(
     redeliveries_are_counted_where_recovery_counts_them,
 );
 
-/// The same dead letter in two databases: replayed in the first, recovered by the service in the second.
+/// The same dead letter in two databases: replayed in the first, recovered by the service in the
+/// second.
 async fn twins(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
     let other = TestDatabase::new(db.era()).await;
     let letter = letter.at("-1h");
@@ -56,7 +57,8 @@ async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
     }
 }
 
-/// The columns expected to differ, besides the time: those that the service's recovery loses before era E.
+/// The columns expected to differ, besides the time: those that the service's recovery loses before
+/// era E.
 fn differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
     let lost = if db.era() >= Era::E { &[][..] } else { lost };
     [&["created_at"], lost].concat()

@@ -127,7 +127,8 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     // So the service of era E itself holds the older one when the message dies again.
     let held_by_newer = db.era() >= Era::E;
-    // The older letter's status and disposition, and whether it can run the message, now or once released.
+    // The older letter's status and disposition, and whether it can run the message, now or once
+    // released.
     for (status, disposition, comes_back) in [
         (4, 0, false),
         (4, 3, false),
@@ -517,7 +518,8 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     second_service(&db).await;
     let mover = Uuid::now_v7();
     db.execute(&format!(
-        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name, process_id, started_at, last_heartbeat_at)
+        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name,
+           process_id, started_at, last_heartbeat_at)
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
@@ -587,7 +589,8 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     let message = Uuid::now_v7();
     let mover = Uuid::now_v7();
     db.execute(&format!(
-        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name, process_id, started_at, last_heartbeat_at)
+        "INSERT INTO billing.wh_service_instances (instance_id, service_name, host_name,
+           process_id, started_at, last_heartbeat_at)
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
@@ -634,7 +637,8 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
         let output = command(&db, &[letter], &["--dry-run"]).run();
         assert_eq!(output.json()["data"][0]["result"], "pending", "{change}");
         db.execute(&format!(
-            "UPDATE wh_dead_letters SET generation = '{GENERATION}', error_text = E'{}' WHERE dead_letter_id = '{first}'",
+            "UPDATE wh_dead_letters SET generation = '{GENERATION}', error_text = E'{}' \
+             WHERE dead_letter_id = '{first}'",
             text.replace('\n', "\\n")
         ))
         .await;

@@ -37,7 +37,8 @@ pub fn ids<const N: usize>() -> [Uuid; N] {
 async fn apart(db: &TestDatabase, one: Uuid, other: Uuid) -> i64 {
     db.scalar(&format!(
         "SELECT (extract(epoch FROM b.created_at - a.created_at) * 1000000)::bigint
-           FROM wh_outbox AS a, wh_outbox AS b WHERE a.message_id = '{one}' AND b.message_id = '{other}'"
+         FROM wh_outbox AS a, wh_outbox AS b
+           WHERE a.message_id = '{one}' AND b.message_id = '{other}'"
     ))
     .await
 }
@@ -107,7 +108,8 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     // Blocked, the message holds back what is behind it, and nothing before it.
     db.execute(&format!(
-        "UPDATE wh_outbox SET scheduled_for = now() + interval '1 hour' WHERE message_id = '{second}'"
+        "UPDATE wh_outbox SET scheduled_for = now() + interval '1 hour' \
+         WHERE message_id = '{second}'"
     ))
     .await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [first]);
@@ -144,8 +146,8 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
-/// Replays the second of three messages whose neighbours are a microsecond apart. Returns the item, the replayed
-/// message and its successor.
+/// Replays the second of three messages whose neighbours are a microsecond apart. Returns the item,
+/// the replayed message and its successor.
 async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uuid) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
@@ -284,7 +286,8 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     let letter = promote(&db, items[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
     db.execute(&format!(
-        "UPDATE wh_perspective_events SET scheduled_for = now() + interval '1 hour' WHERE event_work_id = '{}'",
+        "UPDATE wh_perspective_events SET scheduled_for = now() + interval '1 hour' \
+         WHERE event_work_id = '{}'",
         items[1]
     ))
     .await;

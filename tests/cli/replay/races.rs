@@ -118,7 +118,8 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
 
 async fn wait_for_lock(db: &TestDatabase) {
     for _ in 0..500 {
-        let sql = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = current_database()";
+        let sql = "SELECT count(*) FROM pg_stat_activity \
+                   WHERE wait_event_type = 'Lock' AND datname = current_database()";
         if db.scalar::<i64>(sql).await > 0 {
             return;
         }

@@ -67,7 +67,8 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             }
         }
         if db.era() >= Era::E {
-            // The service assigns a new partition and a position, and links the row to its dead letter.
+            // The service assigns a new partition and a position, and links the row to its dead
+            // letter.
             expected.extend(["partition_number", "recovered_from_dead_letter_id"]);
             expected.extend((db.era() == Era::EPlus).then_some("emission_position"));
             expected.sort_unstable();
@@ -218,7 +219,8 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             let name = table.name();
             let scope_sql = scope.map_or("NULL".to_owned(), |scope| format!("'{scope}'"));
             db.execute(&format!(
-                "UPDATE {name} SET metadata = '{metadata}', scope = {scope_sql} WHERE message_id = '{id}'"
+                "UPDATE {name} SET metadata = '{metadata}', scope = {scope_sql} \
+                 WHERE message_id = '{id}'"
             ))
             .await;
             promote(&db, id);
@@ -380,7 +382,8 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
         promote(&db, id);
         let before: String = db
             .scalar(&format!(
-                "SELECT before ->> 'received_at' FROM whizbang_operator.items WHERE message_id = '{id}' AND before IS NOT NULL"
+                "SELECT before ->> 'received_at' FROM whizbang_operator.items \
+                 WHERE message_id = '{id}' AND before IS NOT NULL"
             ))
             .await;
         done(&db, id, &[]);
@@ -392,15 +395,17 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
         assert_eq!(kept_now, kept, "{age}");
         let fresh: bool = db
             .scalar(&format!(
-                "SELECT received_at > now() - interval '1 minute' FROM wh_inbox WHERE message_id = '{id}'"
+                "SELECT received_at > now() - interval '1 minute' FROM wh_inbox \
+                 WHERE message_id = '{id}'"
             ))
             .await;
         assert_eq!(fresh, !kept, "{age}");
         if db.era() >= Era::D {
             let same: bool = db
                 .scalar(&format!(
-                    "SELECT i.received_at = s.received_at FROM wh_inbox i JOIN wh_inbox_state s USING (message_id)
-                      WHERE message_id = '{id}'"
+                    "SELECT i.received_at = s.received_at
+                       FROM wh_inbox i JOIN wh_inbox_state s USING (message_id)
+                     WHERE message_id = '{id}'"
                 ))
                 .await;
             assert!(same);
@@ -431,8 +436,10 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
                 .await;
             let mut connection = db.connect().await;
             sqlx::query(
-                "UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', $2::text::jsonb, 'metadata', $2::text::jsonb)
-                  WHERE dead_letter_id = $1",
+                "UPDATE wh_dead_letters
+                   SET envelope = jsonb_build_object('event_data', $2::text::jsonb, 'metadata',
+                   $2::text::jsonb)
+                 WHERE dead_letter_id = $1",
             )
             .bind(id)
             .bind(body)
@@ -441,8 +448,9 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
             .unwrap();
             done(&db, id, &[OUT_OF_ORDER, "--allow-lossy"]);
             let (same, size): (bool, i32) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
-                "SELECT event_data::text = $2::text::jsonb::text AND metadata::text = event_data::text, length(event_data::text)
-                   FROM {table} WHERE message_id = $1"
+                "SELECT event_data::text = $2::text::jsonb::text
+                   AND metadata::text = event_data::text, length(event_data::text)
+                 FROM {table} WHERE message_id = $1"
             )))
             .bind(message)
             .bind(body)

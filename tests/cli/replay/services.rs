@@ -1,4 +1,5 @@
-//! Two services in one database, each with tables and functions of its own: whose dead letter it is.
+//! Two services in one database, each with tables and functions of its own: whose dead letter it
+//! is.
 
 use serde_json::json;
 use uuid::Uuid;
@@ -76,11 +77,13 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     )
 }
 
-/// Copies a dead letter to the other service, as happened when services stopped sharing the table of era B.
+/// Copies a dead letter to the other service, as happened when services stopped sharing the table
+/// of era B.
 async fn copy(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
     if db.era() != Era::B {
         db.execute(&format!(
-            "INSERT INTO {to}.wh_dead_letters SELECT * FROM {from}.wh_dead_letters WHERE dead_letter_id = '{letter}'"
+            "INSERT INTO {to}.wh_dead_letters SELECT * FROM {from}.wh_dead_letters \
+             WHERE dead_letter_id = '{letter}'"
         ))
         .await;
     }

@@ -90,8 +90,9 @@ async fn a_reader_gets_only_what_the_queries_read() {
     );
     let granted = format!(
         "SELECT string_agg(privilege_type || ' ' || table_name, ', ' ORDER BY table_name)
-           FROM information_schema.table_privileges
-          WHERE grantee = '{}' AND table_schema <> 'whizbang_operator' AND table_name NOT LIKE 'wh\\_%'",
+          FROM information_schema.table_privileges
+         WHERE grantee = '{}' AND table_schema <> 'whizbang_operator'
+           AND table_name NOT LIKE 'wh\\_%'",
         reader.name
     );
     assert_eq!(

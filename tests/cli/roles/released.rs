@@ -17,11 +17,12 @@ use crate::support::template;
 async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> Role<'a> {
     let role = Role::without_grants(db, "").await;
     db.psql(&release.grants(file, &role.name)).expect_status(0);
-    // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases relied on that
-    // default for `audit verify` too.
+    // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases
+    // relied on that default for `audit verify` too.
     db.execute(&format!(
         "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC;
-         GRANT EXECUTE ON FUNCTION whizbang_operator.items_digest(uuid), whizbang_operator.items_digest(uuid, integer),
+         GRANT EXECUTE ON FUNCTION whizbang_operator.items_digest(uuid),
+           whizbang_operator.items_digest(uuid, integer),
              whizbang_operator.prunes_of TO PUBLIC"
     ))
     .await;
@@ -118,8 +119,8 @@ async fn an_operator_of_1f0b279_keeps_working() {
     let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
     reads_work(&role).await;
     changes_work(&role, &CHANGES[..5]).await;
-    // The fixture was printed for a schema without these tables. The service's own recovery function uses them, so that
-    // release needed the grants too.
+    // The fixture was printed for a schema without these tables. The service's own recovery
+    // function uses them, so that release needed the grants too.
     let tables = "wh_stream_lifecycle, wh_stream_type_policies";
     db.execute(&format!(
         "GRANT SELECT, INSERT, UPDATE ON {tables} TO {}",

@@ -141,7 +141,8 @@ async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
     let executable: Vec<bool> = db
         .scalar(
             "SELECT array_agg(has_function_privilege('public', oid, 'EXECUTE')) FROM pg_proc
-             WHERE pronamespace = 'whizbang_operator'::regnamespace AND prosecdef AND prorettype = 'trigger'::regtype",
+             WHERE pronamespace = 'whizbang_operator'::regnamespace AND prosecdef
+               AND prorettype = 'trigger'::regtype",
         )
         .await;
     assert_eq!(executable, [false; 3]);

@@ -159,7 +159,8 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
     let _second = team.start_runner().await;
     // Skip the ten seconds for which a silent runner keeps its requests.
     let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
-                  WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests WHERE attempts = 1)";
+                  WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests
+                    WHERE attempts = 1)";
     team.db.execute(silent).await;
     let summary = requester.wait().expect_status(0).json()["summary"].clone();
     assert_eq!(
@@ -177,9 +178,11 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let requester = slow_replay(&team).await;
     first.running.signal(Signal::SIGSTOP);
     let _second = team.start_runner().await;
-    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds' WHERE runner_id IN (
-        SELECT runner_id FROM whizbang_operator.runners WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
-        FOR UPDATE SKIP LOCKED)";
+    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
+                    WHERE runner_id IN (
+                  SELECT runner_id FROM whizbang_operator.runners
+                    WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
+                  FOR UPDATE SKIP LOCKED)";
     team.db.execute(silent).await;
     // If it was frozen in the middle of a poll, that transaction has to end first.
     for _ in 0..20 {
@@ -573,7 +576,8 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
     let id = team.dead_letters(1).await.remove(0);
     let _requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
-    let in_time = "SELECT request_id::text FROM whizbang_operator.requests WHERE expires_at < now() + interval '6 minutes'";
+    let in_time = "SELECT request_id::text FROM whizbang_operator.requests \
+                   WHERE expires_at < now() + interval '6 minutes'";
     let request: String = team.db.scalar(in_time).await;
     let shown = || {
         team.command(&team.requester, &["operation", "show", &request])

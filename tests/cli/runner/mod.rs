@@ -1,4 +1,5 @@
-//! Requesters have no write privileges. They use the usual commands, and a runner makes their changes.
+//! Requesters have no write privileges. They use the usual commands, and a runner makes their
+//! changes.
 
 mod access;
 mod failures;
@@ -97,7 +98,10 @@ impl Team {
     /// Makes compensations need approval, requests one and approves it. Returns the operation's id.
     async fn approved_compensation(&self, saga_id: &str) -> String {
         self.db
-            .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)")
+            .execute(
+                "INSERT INTO whizbang_operator.policy (action, over_items) \
+                 VALUES ('compensate', 0)",
+            )
             .await;
         let approver = role(&self.db, &self.config, &["--approver"]).await;
         self.request(&["saga", "compensate", saga_id])
@@ -395,7 +399,8 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
     let (db, _) = saga::repair::paid("PAID").await;
     let invariant = |name: &str| {
         format!(
-            "[[invariant]]\nname = \"{name}\"\nsaga = \"checkout\"\nquery = \"SELECT 'a' AS key WHERE false\"\n"
+            "[[invariant]]\nname = \"{name}\"\nsaga = \"checkout\"\n\
+             query = \"SELECT 'a' AS key WHERE false\"\n"
         )
     };
     let team = Team::of(
@@ -568,7 +573,8 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
             .await,
         "COMPENSATED"
     );
-    let holds = "SELECT array_agg(database_role) FROM whizbang_operator.operations WHERE parent_id IS NOT NULL";
+    let holds = "SELECT array_agg(database_role) FROM whizbang_operator.operations \
+                 WHERE parent_id IS NOT NULL";
     assert_eq!(
         team.db.scalar::<Vec<String>>(holds).await,
         [team.requester.name.as_str()]
@@ -660,9 +666,12 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
     drop(runner);
     team.db
         .execute(
-            "UPDATE whizbang_operator.runners SET seen_at = now() - interval '5 minutes', expected_until = now();
-             INSERT INTO whizbang_operator.requests (request_id, operation_id, service, database_role, submitted_at, expires_at)
-             VALUES (gen_random_uuid(), gen_random_uuid(), 'orders_svc', 'ada', now() - interval '1 minute', now() + interval '1 hour')",
+            "UPDATE whizbang_operator.runners
+               SET seen_at = now() - interval '5 minutes', expected_until = now();
+             INSERT INTO whizbang_operator.requests (request_id, operation_id, service,
+               database_role, submitted_at, expires_at)
+             VALUES (gen_random_uuid(), gen_random_uuid(), 'orders_svc', 'ada',
+               now() - interval '1 minute', now() + interval '1 hour')",
         )
         .await;
     let mut screens = Screens::new();

@@ -132,7 +132,8 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
 #[tokio::test]
 async fn the_runner_decides_which_environment_this_is() {
     let team = Team::new().await;
-    let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) VALUES ('hold', 'production', 0)";
+    let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
+                  VALUES ('hold', 'production', 0)";
     team.db.execute(policy).await;
     let profile = format!(
         "[profile.live]\nurl = \"{}\"\nenvironment = \"production\"",
@@ -215,7 +216,8 @@ async fn one_role_cannot_flood_the_runner() {
         .expect_status(0);
     let submit = |count: usize| {
         format!(
-            "SELECT count(whizbang_operator.submit_request('orders_svc', '{{}}'))::text FROM generate_series(1, {count})"
+            "SELECT count(whizbang_operator.submit_request('orders_svc', '{{}}'))::text \
+             FROM generate_series(1, {count})"
         )
     };
     assert_eq!(

@@ -37,8 +37,11 @@ async fn planned(db: &TestDatabase, id: &str) -> String {
         "{}",
         output.stderr
     );
-    db.scalar("SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1")
-        .await
+    db.scalar(
+        "SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC \
+         LIMIT 1",
+    )
+    .await
 }
 
 async fn approved(db: &TestDatabase, id: &str) -> String {
@@ -134,10 +137,12 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
         )
         .await;
-        // A compensation probes between its start and its effect, and again afterwards. One of them waits for this lock.
+        // A compensation probes between its start and its effect, and again afterwards. One of them
+        // waits for this lock.
         let pause = format!(
-            "FROM captures WHERE checkout = $1::uuid AND (SELECT count(pg_advisory_xact_lock_shared(7)) \
-             FROM whizbang_operator.repairs WHERE state = '{}') >= 0",
+            "FROM captures WHERE checkout = $1::uuid AND (SELECT \
+             count(pg_advisory_xact_lock_shared(7)) FROM whizbang_operator.repairs WHERE state = \
+             '{}') >= 0",
             if is_too_late { "made" } else { "started" }
         );
         let config = by_sql().replace(
@@ -164,7 +169,11 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
         blocker.execute("SELECT pg_advisory_lock(7)").await.unwrap();
         let apply = command(&["operation", "apply", &operation, "--lock-timeout", "1m"]);
         let applying = apply.spawn();
-        db.until("SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'").await;
+        db.until(
+            "SELECT count(*) > 0 FROM pg_stat_activity \
+             WHERE datname = current_database() AND wait_event = 'advisory'",
+        )
+        .await;
         let cancelled = command(&["operation", "cancel", &operation]).run();
         blocker.close().await.unwrap();
         let expected = if is_too_late {
@@ -250,7 +259,10 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     .expect_status(5);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
     let operation: String = db
-        .scalar("SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'compensate'")
+        .scalar(
+            "SELECT operation_id::text FROM whizbang_operator.operations \
+             WHERE action = 'compensate'",
+        )
         .await;
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);

@@ -14,12 +14,14 @@ const TICK: &str = "Whizbang.Sagas.SagaCompletionWatchdogTickEvent, Whizbang.Sag
 
 async fn create_tables(db: &TestDatabase) {
     db.execute(
-        "CREATE TABLE orders_svc.wh_per_import (id uuid PRIMARY KEY, data jsonb NOT NULL, created_at timestamptz, updated_at timestamptz);
+        "CREATE TABLE orders_svc.wh_per_import (id uuid PRIMARY KEY, data jsonb NOT NULL,
+           created_at timestamptz, updated_at timestamptz);
          CREATE TABLE orders_svc.wh_per_saga_item (LIKE orders_svc.wh_per_import INCLUDING ALL);
          CREATE TABLE orders_svc.wh_per_empty (LIKE orders_svc.wh_per_import);
          CREATE TABLE orders_svc.wh_per_order (LIKE orders_svc.wh_per_import);
          INSERT INTO orders_svc.wh_per_order VALUES (gen_random_uuid(), '{\"Status\": 1}');
-         CREATE TABLE IF NOT EXISTS orders_svc.wh_unique_emission_claims (claim_key text PRIMARY KEY, claimed_by_event_id uuid)",
+         CREATE TABLE IF NOT EXISTS orders_svc.wh_unique_emission_claims (claim_key text PRIMARY
+           KEY, claimed_by_event_id uuid)",
     )
     .await;
 }
@@ -27,7 +29,11 @@ async fn create_tables(db: &TestDatabase) {
 async fn document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uuid {
     let id = Uuid::now_v7();
     let data = data.to_string().replace('\'', "''");
-    db.execute(&format!("INSERT INTO orders_svc.{table} VALUES ('{id}', '{data}', now() - interval '5h', now() - interval '{age}')")).await;
+    db.execute(&format!(
+        "INSERT INTO orders_svc.{table} \
+         VALUES ('{id}', '{data}', now() - interval '5h', now() - interval '{age}')"
+    ))
+    .await;
     id
 }
 
@@ -59,7 +65,8 @@ async fn tick(db: &TestDatabase, saga: Uuid) -> Uuid {
 
 async fn abandon(db: &TestDatabase, saga: Uuid) {
     db.execute(&format!(
-        "INSERT INTO wh_unique_emission_claims (claim_key, claimed_by_event_id) VALUES ('saga-abandoned:BulkImport:{saga}', gen_random_uuid())"
+        "INSERT INTO wh_unique_emission_claims (claim_key, claimed_by_event_id) \
+         VALUES ('saga-abandoned:BulkImport:{saga}', gen_random_uuid())"
     ))
     .await;
 }
@@ -202,7 +209,9 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
     );
 
     db.execute(&format!(
-        "INSERT INTO wh_per_saga_item SELECT gen_random_uuid(), jsonb_build_object('SagaId', '{id}', 'ItemIdentifier', n, 'State', 3), now(), now()
+        "INSERT INTO wh_per_saga_item
+           SELECT gen_random_uuid(), jsonb_build_object('SagaId', '{id}', 'ItemIdentifier', n,
+           'State', 3), now(), now()
          FROM generate_series(1, 100000) AS n"
     ))
     .await;
@@ -249,7 +258,10 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
         )
     };
     let contents = || {
-        db.scalar::<String>("SELECT string_agg(t::text, '' ORDER BY id) FROM (TABLE wh_per_import UNION ALL TABLE wh_per_saga_item) AS t")
+        db.scalar::<String>(
+            "SELECT string_agg(t::text, '' ORDER BY id) \
+             FROM (TABLE wh_per_import UNION ALL TABLE wh_per_saga_item) AS t",
+        )
     };
     let before = contents().await;
     let extended = "[saga.BulkImport]\nsla = '1h'\nno_progress = '30s'";

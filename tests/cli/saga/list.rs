@@ -23,7 +23,8 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         .await;
     checkout(3, "PAID").without("started_at").insert(&db).await;
     db.execute(&format!(
-        "INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{{\"ReturnId\": \"R ~1\", \"State\": \"SENT\", \"StartedAt\": \"{}\"}}')",
+        "INSERT INTO orders_svc.wh_per_returns (data) \
+         VALUES ('{{\"ReturnId\": \"R ~1\", \"State\": \"SENT\", \"StartedAt\": \"{}\"}}')",
         time("-2h")
     ))
     .await;
@@ -205,7 +206,8 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);
     assert!(output.stderr.contains("[saga.NAME]"), "{}", output.stderr);
-    // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be reported as none.
+    // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be
+    // reported as none.
     let output = saga_with(&db, "[saga.a]\nquery = 5", &["list"]).expect_status(78);
     screens.add(&output);
 }

@@ -1,4 +1,5 @@
-//! Sagas: a plain table and a projection (jsonb) of the service, and what the configuration makes of them.
+//! Sagas: a plain table and a projection (jsonb) of the service, and what the configuration makes
+//! of them.
 
 use serde_json::Value;
 
@@ -49,9 +50,12 @@ SELECT data->>'ReturnId' AS saga_id, data->>'State' AS state, (data->>'StartedAt
 /// The tables, without rows.
 pub async fn create_tables(db: &TestDatabase) {
     db.execute(
-        "CREATE TABLE orders_svc.checkouts (id uuid PRIMARY KEY, state text, version bigint, started_at timestamptz,
-             updated_at timestamptz, deadline timestamptz, progress text, amount numeric, currency text);
-         CREATE TABLE orders_svc.checkout_steps (checkout uuid, step text, done boolean, at timestamptz);
+        "CREATE TABLE orders_svc.checkouts (id uuid PRIMARY KEY, state text, version bigint,
+           started_at timestamptz,
+             updated_at timestamptz, deadline timestamptz, progress text, amount numeric,
+               currency text);
+         CREATE TABLE orders_svc.checkout_steps (checkout uuid, step text, done boolean,
+           at timestamptz);
          CREATE TABLE orders_svc.captures (checkout uuid, amount numeric);
          CREATE TABLE orders_svc.wh_per_returns (stream_id uuid, data jsonb)",
     )

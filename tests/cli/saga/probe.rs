@@ -8,7 +8,8 @@ use super::{CONFIG, checkout, database, rows, saga, saga_with};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-/// Probes with a shell script that takes the id. Only a hanging script should time out, even on a busy machine.
+/// Probes with a shell script that takes the id. Only a hanging script should time out, even on a
+/// busy machine.
 fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
     let limit = if script.contains("sleep") { "1s" } else { "1m" };
     let config = format!(

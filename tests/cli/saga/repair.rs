@@ -1,4 +1,5 @@
-//! Repairs of one saga: held messages, proof, a record before the effect, the effect once, and what is said of it.
+//! Repairs of one saga: held messages, proof, a record before the effect, the effect once, and what
+//! is said of it.
 
 use std::path::Path;
 use std::time::Duration;
@@ -19,12 +20,16 @@ use crate::support::screens::Screens;
 on_every_era!(what_is_pending_of_a_saga_is_held_before_it_is_compensated);
 
 /// A compensation in SQL: the capture is given back, and the saga at its end.
-pub const REFUND: &str = "WITH refund AS (DELETE FROM captures WHERE checkout = $1::uuid), \
-    log AS (INSERT INTO refunds SELECT $1::uuid, $2) \
-    UPDATE checkouts SET state = 'COMPENSATED', version = version + 1, updated_at = now() WHERE id = $1::uuid";
+pub const REFUND: &str = "WITH refund AS (DELETE FROM captures \
+                          WHERE checkout = $1::uuid), log AS (INSERT INTO refunds \
+                          SELECT $1::uuid, $2) UPDATE checkouts \
+                          SET state = 'COMPENSATED', version = version + 1, updated_at = now() \
+                          WHERE id = $1::uuid";
 
 /// Configuration that completes a checkout.
-pub const COMPLETE: &str = "[saga.checkout.complete]\nsql = \"UPDATE checkouts SET state = 'COMPLETED', version = version + 1 WHERE id = $1::uuid\"\n";
+pub const COMPLETE: &str = "[saga.checkout.complete]\n\
+                            sql = \"UPDATE checkouts SET state = 'COMPLETED', version = version + \
+                            1 WHERE id = $1::uuid\"\n";
 
 /// The configuration with these keys for the checkout and a compensation.
 pub fn config(keys: &str, compensate: &str) -> String {
@@ -41,8 +46,8 @@ pub fn by_sql() -> String {
     format!("{config}{COMPLETE}")
 }
 
-/// An external compensation script that logs its key and then runs `more`. It is inline because a newly written file
-/// cannot be executed while another thread spawns a process.
+/// An external compensation script that logs its key and then runs `more`. It is inline because a
+/// newly written file cannot be executed while another thread spawns a process.
 pub fn script(folder: &Path, more: &str) -> String {
     let script = format!("echo \"$2\" >> '{}'\n{more}", folder.join("keys").display());
     format!(
@@ -186,8 +191,9 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
     let before = db.checksum_wh_tables().await;
     // Someone else advances the saga between the probes and the effect.
     let moves = "CREATE FUNCTION orders_svc.moves() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-            UPDATE orders_svc.checkouts SET version = 4; RETURN NULL; END $$;
-        CREATE TRIGGER moves AFTER DELETE ON orders_svc.wh_outbox FOR EACH STATEMENT EXECUTE FUNCTION orders_svc.moves()";
+                     UPDATE orders_svc.checkouts SET version = 4; RETURN NULL; END $$;
+                 CREATE TRIGGER moves AFTER DELETE ON orders_svc.wh_outbox FOR EACH STATEMENT
+                   EXECUTE FUNCTION orders_svc.moves()";
     db.execute(moves).await;
     let output = compensate(&db, &by_sql(), &id, &[]).expect_status(6);
     assert_eq!(code(&output), "moved", "{}", output.stdout);
@@ -274,10 +280,13 @@ async fn what_is_pending_of_a_saga_is_held_before_it_is_compensated(db: TestData
 }
 
 /// Whether anyone holds an advisory lock.
-pub const LOCKED: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))";
+pub const LOCKED: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' \
+                          AND granted AND database = (SELECT oid FROM pg_database \
+                          WHERE datname = current_database()))";
 
 /// Whether the slow repair statement is running.
-const MAKING: &str = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%slowly%' AND pid <> pg_backend_pid())";
+const MAKING: &str = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
+                      query LIKE '%slowly%' AND pid <> pg_backend_pid())";
 
 fn slowly(seconds: f32) -> String {
     let sql = REFUND.replace(
@@ -587,7 +596,8 @@ async fn a_command_that_was_cut_off_is_unknown_and_never_repeated_by_itself() {
     );
 }
 
-/// Kills a compensation that holds its messages and has not begun its effect; gives the message that it holds.
+/// Kills a compensation that holds its messages and has not begun its effect; gives the message
+/// that it holds.
 pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -> Uuid {
     let row = db
         .insert(Row::outbox().stream(id.parse().unwrap()).at("-1h"))

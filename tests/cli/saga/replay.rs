@@ -90,7 +90,8 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     assert!(back);
 }
 
-// If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an earlier plan.
+// If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an
+// earlier plan.
 #[tokio::test]
 async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
@@ -148,7 +149,8 @@ async fn unreadable_sagas_stop_the_replay() {
         assert_eq!(db.checksum_wh_tables().await, before, "{told}");
     }
     // The failures are recorded. Only the earlier plan is still open.
-    let open = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations WHERE state <> 'failed'";
+    let open = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations \
+                WHERE state <> 'failed'";
     assert_eq!(db.scalar::<String>(open).await, planned);
     let used: bool = db.scalar("SELECT is_called FROM orders_svc.numbers").await;
     assert!(!used);

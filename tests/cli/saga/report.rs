@@ -67,7 +67,8 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
     }
     let rate = row["success_rate"].as_f64().unwrap();
     assert!((rate - 11.0 / 13.0).abs() < 1e-3, "{rate}");
-    // Durations are 1 to 10 minutes and twice 20. The median is the sixth of twelve, and p95 is the last.
+    // Durations are 1 to 10 minutes and twice 20. The median is the sixth of twelve, and p95 is the
+    // last.
     let median = row["median_time"].to_string();
     let p95 = row["p95_time"].to_string();
     assert!(median.contains('6') && p95.contains("20"), "{median} {p95}");

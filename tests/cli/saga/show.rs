@@ -26,7 +26,8 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     let id = checkout(1, "PAID").times("-3h", "-90m").insert(&db).await;
     let stream = id.parse().unwrap();
     db.execute(&format!(
-        "INSERT INTO orders_svc.checkout_steps VALUES ('{id}', 'RESERVED', true, '{}'), ('{id}', 'PAID', NULL, '{}')",
+        "INSERT INTO orders_svc.checkout_steps \
+         VALUES ('{id}', 'RESERVED', true, '{}'), ('{id}', 'PAID', NULL, '{}')",
         time("-2h"),
         time("-100m")
     ))
@@ -107,7 +108,8 @@ async fn findings_are_on_the_timeline() {
         checkout(2, "PAID").insert(&db).await,
     ];
     let config = format!(
-        "{CONFIG}[[invariant]]\nname = 'odd-one'\nsaga = 'checkout'\nquery = \"SELECT '{}' AS saga_id\"\n",
+        "{CONFIG}[[invariant]]\nname = 'odd-one'\nsaga = 'checkout'\n\
+         query = \"SELECT '{}' AS saga_id\"\n",
         ids[0]
     );
     let run = |args: &[&str]| Whizbang::new(&db).config(&config).args(args).run();

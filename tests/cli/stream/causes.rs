@@ -170,8 +170,10 @@ async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDataba
     let (role, url) = db.create_role().await;
     let dead_letters = db.era().dead_letter_schema();
     db.execute(&format!(
-        "GRANT USAGE ON SCHEMA orders_svc TO {role}; GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
-         GRANT USAGE ON SCHEMA {dead_letters} TO {role}; GRANT SELECT ON ALL TABLES IN SCHEMA {dead_letters} TO {role};
+        "GRANT USAGE ON SCHEMA orders_svc TO {role};
+           GRANT SELECT ON ALL TABLES IN SCHEMA orders_svc TO {role};
+         GRANT USAGE ON SCHEMA {dead_letters} TO {role};
+           GRANT SELECT ON ALL TABLES IN SCHEMA {dead_letters} TO {role};
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA orders_svc TO {role}"
     ))
     .await;

@@ -121,9 +121,11 @@ async fn partitions_without_a_live_owner_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let live = db.insert(Row::live_instance()).await;
     db.execute(&format!(
-        "INSERT INTO orders_svc.wh_partition_ownership VALUES (0, gen_random_uuid(), 1), (1, '{live}', 1);
+        "INSERT INTO orders_svc.wh_partition_ownership
+           VALUES (0, gen_random_uuid(), 1), (1, '{live}', 1);
          INSERT INTO orders_svc.wh_published_partition_assignment
-             VALUES (true, 'partition-assigner', 1, 1, '{live}', ARRAY['{live}'::uuid], now(), '1h', now() + '1h');
+             VALUES (true, 'partition-assigner', 1, 1, '{live}', ARRAY['{live}'::uuid], now(),
+               '1h', now() + '1h');
          INSERT INTO orders_svc.wh_settings (setting_key, setting_value, value_type)
              VALUES ('partition_ownership_mode', 'map', 'string')"
     ))
@@ -139,10 +141,12 @@ async fn partitions_without_a_live_owner_are_named() {
     let hand_over = |deadline: &str| {
         format!(
             "INSERT INTO orders_svc.wh_partition_ownership
-             VALUES (0, '{live}', 1, 'handing_over', gen_random_uuid(), now() + interval '{deadline}')
+             VALUES (0, '{live}', 1, 'handing_over', gen_random_uuid(),
+               now() + interval '{deadline}')
              ON CONFLICT (partition_number) DO UPDATE
              SET owner_instance_id = excluded.owner_instance_id, state = excluded.state,
-                 next_owner_instance_id = excluded.next_owner_instance_id, handover_deadline = excluded.handover_deadline"
+                 next_owner_instance_id = excluded.next_owner_instance_id,
+                   handover_deadline = excluded.handover_deadline"
         )
     };
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {

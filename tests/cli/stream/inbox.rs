@@ -19,7 +19,8 @@ on_every_era!(
 );
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure);
 
-/// Facts §4: one waiting message without a stream and with an interactive priority starves the others.
+/// Facts §4: one waiting message without a stream and with an interactive priority starves the
+/// others.
 async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let other = db.insert(Row::inbox()).await.to_string();

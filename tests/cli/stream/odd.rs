@@ -1,4 +1,5 @@
-//! What leads to streams and what they show of odd rows: `--where`, rows that cannot be read, other spellings.
+//! What leads to streams and what they show of odd rows: `--where`, rows that cannot be read, other
+//! spellings.
 
 use std::collections::BTreeSet;
 
@@ -87,7 +88,8 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
         .await;
     db.execute(&format!(
         "CREATE TEMP TABLE copy AS SELECT * FROM wh_outbox WHERE message_id = '{id}';
-         INSERT INTO wh_outbox SELECT (jsonb_populate_record(copy, jsonb_build_object('message_id', gen_random_uuid()))).*
+         INSERT INTO wh_outbox SELECT (jsonb_populate_record(copy, jsonb_build_object('message_id',
+           gen_random_uuid()))).*
              FROM copy, generate_series(1, 1000)"
     ))
     .await;

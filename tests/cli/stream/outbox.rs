@@ -1,5 +1,5 @@
-//! The outbox: what is said to be blocked cannot be claimed, and what a remedy promises is claimed once its own
-//! command ran.
+//! The outbox: what is said to be blocked cannot be claimed, and what a remedy promises is claimed
+//! once its own command ran.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -243,7 +243,8 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
     );
 }
 
-/// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from D on it does not.
+/// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from
+/// D on it does not.
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let blocks = db.era() == Era::C;
@@ -313,7 +314,8 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
         .await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id)
-         SELECT gen_random_uuid(), 'X', '{}', '{}', gen_random_uuid() FROM generate_series(1, 200000)",
+         SELECT gen_random_uuid(), 'X', '{}', '{}', gen_random_uuid()
+           FROM generate_series(1, 200000)",
     )
     .await;
     let output = Whizbang::new(&db)

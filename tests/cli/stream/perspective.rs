@@ -1,4 +1,5 @@
-//! Projections: blocked by a lease or a schedule, held by an event, a cursor, an owner or a missing partition.
+//! Projections: blocked by a lease or a schedule, held by an event, a cursor, an owner or a missing
+//! partition.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -193,7 +194,7 @@ async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     );
     db.execute(
         "UPDATE wh_perspective_cursors SET stream_lock_instance_id = gen_random_uuid(),
-             stream_lock_expiry = now() + interval '1 minute', stream_lock_reason = 'rewind'",
+         stream_lock_expiry = now() + interval '1 minute', stream_lock_reason = 'rewind'",
     )
     .await;
     let lane = lane(&db, stream, WorkTable::Perspective);

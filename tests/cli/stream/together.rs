@@ -1,5 +1,5 @@
-//! One truth: the list, the explanation of each stream, the overview and the preview of a park agree, whatever the
-//! rows are.
+//! One truth: the list, the explanation of each stream, the overview and the preview of a park
+//! agree, whatever the rows are.
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
@@ -205,8 +205,8 @@ fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &
     }
 }
 
-/// The head and cause that the list should show, given this lane from `stream blocked ID`. `None` if it should not be
-/// listed.
+/// The head and cause that the list should show, given this lane from `stream blocked ID`. `None`
+/// if it should not be listed.
 fn listed(lane: &Value) -> Option<(String, String)> {
     let head = |row: &Value| {
         let text = |key: &str| row[key].as_str().unwrap().to_owned();

@@ -15,12 +15,14 @@ on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_un
 
 /// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.
 const SLOW_COUNTS: &str = "
-    ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
-    CREATE FUNCTION pg_catalog.now() RETURNS timestamptz STABLE LANGUAGE plpgsql AS $$ BEGIN
-        IF current_setting('statement_timeout') = '500ms' THEN PERFORM pg_sleep(1); END IF;
-        RETURN real_now();
-    END $$;
-    GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
+                           ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
+                           CREATE FUNCTION pg_catalog.now() RETURNS timestamptz STABLE
+                             LANGUAGE plpgsql AS $$ BEGIN
+                               IF current_setting('statement_timeout') = '500ms' THEN PERFORM
+                                 pg_sleep(1); END IF;
+                               RETURN real_now();
+                           END $$;
+                           GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::per_era();
@@ -62,15 +64,21 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     db.execute(&format!(
-        "INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data, metadata, stream_id, created_at)
-         SELECT gen_random_uuid(), 'orders', 'X', 'E', '{{}}', '{{}}', '{stream}', now() FROM generate_series(1, 10000)"
+        "INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data,
+           metadata, stream_id, created_at)
+         SELECT gen_random_uuid(), 'orders', 'X', 'E', '{{}}', '{{}}', '{stream}', now()
+           FROM generate_series(1, 10000)"
     ))
     .await;
     let output = program(&db, &["park", &text(head), "--dry-run"])
         .run()
         .expect_status(0);
     screens.add_text("warnings", &item(&output)["warnings"]);
-    db.execute("DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox WHERE message_type = 'X' LIMIT 9000)").await;
+    db.execute(
+        "DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox \
+         WHERE message_type = 'X' LIMIT 9000)",
+    )
+    .await;
     let output = program(&db, &["park", &text(head), "--dry-run"])
         .run()
         .expect_status(0);

@@ -137,7 +137,8 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
             "{table:?}"
         );
     }
-    // Promoted and held, it cannot run again. It would after a timed park, or once its lease is released.
+    // Promoted and held, it cannot run again. It would after a timed park, or once its lease is
+    // released.
     let leased = Row::outbox()
         .occurrence_of(schedule, 1)
         .leased_by(gone, "5m");
@@ -265,8 +266,9 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     }
     assert_eq!(before, db.checksum_wh_tables().await);
     let records: (i64, i64) = sqlx::query_as(
-        "SELECT count(*) FILTER (WHERE state = 'refused' AND skipped = 1), (SELECT count(*) FROM whizbang_operator.audit)
-           FROM whizbang_operator.operations",
+        "SELECT count(*) FILTER (WHERE state = 'refused' AND skipped = 1), (SELECT count(*)
+           FROM whizbang_operator.audit)
+         FROM whizbang_operator.operations",
     )
     .fetch_one(&mut db.connect().await)
     .await

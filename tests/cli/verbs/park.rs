@@ -104,7 +104,8 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
 
     let id = db.insert(Row::inbox().at("-2d")).await;
     db.execute(
-        "UPDATE wh_settings SET setting_value = '30' WHERE setting_key = 'stuck_inbox_retention_days'",
+        "UPDATE wh_settings SET setting_value = '30' \
+         WHERE setting_key = 'stuck_inbox_retention_days'",
     )
     .await;
     change(&db, 0, &["park", &text(id), "--until", "+26d"]);
@@ -112,7 +113,8 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
 
     // The deletion time is never guessed. Rows that are never deleted do not need it.
     db.execute(
-        "UPDATE wh_settings SET setting_value = 'a month' WHERE setting_key = 'stuck_inbox_retention_days'",
+        "UPDATE wh_settings SET setting_value = 'a month' \
+         WHERE setting_key = 'stuck_inbox_retention_days'",
     )
     .await;
     let output = change(&db, 78, &["park", &text(id), "--until", "+2d"]);
@@ -148,7 +150,8 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
         assert!(soon, "{table:?}");
         let recorded: bool = db
             .scalar(
-                "SELECT (parameters ->> 'until')::timestamptz BETWEEN now() + interval '110m' AND now() + interval '2h'
+                "SELECT (parameters ->> 'until')::timestamptz BETWEEN now() + interval '110m'
+                   AND now() + interval '2h'
                  FROM whizbang_operator.operations ORDER BY operation_id DESC LIMIT 1",
             )
             .await;

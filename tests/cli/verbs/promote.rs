@@ -193,8 +193,9 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
         );
         assert_eq!(item(&output)["result"], "done");
         let kept: (i32, i32, String, String, bool) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
-            "SELECT recovery_status, operator_disposition, operator_actor, operator_notes, dead_lettered_by IS NULL
-               FROM wh_dead_letters WHERE source_id = '{id}'"
+            "SELECT recovery_status, operator_disposition, operator_actor, operator_notes,
+               dead_lettered_by IS NULL
+             FROM wh_dead_letters WHERE source_id = '{id}'"
         )))
         .fetch_one(&mut db.connect().await)
         .await
@@ -221,7 +222,8 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     change(&db, 0, &["promote", &text(id), "--give-up"]);
     let kept: bool = db
         .scalar(&format!(
-            "SELECT (recovery_status, operator_disposition) = (4, 3) FROM wh_dead_letters WHERE source_id = '{id}'"
+            "SELECT (recovery_status, operator_disposition) = (4, 3) FROM wh_dead_letters \
+             WHERE source_id = '{id}'"
         ))
         .await;
     assert!(kept);
@@ -271,7 +273,10 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
     generation(&db).await;
     // Make the column from which we infer the function's behaviour misleading.
     db.execute(match db.era() {
-        Era::B => "ALTER TABLE wh_message_deduplication ADD COLUMN observation_count int NOT NULL DEFAULT 1",
+        Era::B => {
+            "ALTER TABLE wh_message_deduplication ADD COLUMN observation_count int NOT NULL \
+             DEFAULT 1"
+        }
         // These eras split the inbox, so era B's behaviour is impossible.
         Era::D | Era::E | Era::EPlus => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
@@ -288,7 +293,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
         let same: bool = db
             .scalar(&format!(
                 "SELECT error_fingerprint = compute_dead_letter_fingerprint(error_text)
-                   FROM wh_dead_letters WHERE source_id = '{id}'"
+                 FROM wh_dead_letters WHERE source_id = '{id}'"
             ))
             .await;
         assert!(same);
@@ -419,7 +424,8 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
     let raising = db.insert(Row::outbox()).await;
     db.execute(&format!(
         "ALTER FUNCTION move_to_dead_letters RENAME TO really_move;
-         CREATE FUNCTION move_to_dead_letters(a uuid, b text, c uuid, d int, e text, f uuid, g text) RETURNS uuid
+         CREATE FUNCTION move_to_dead_letters(a uuid, b text, c uuid, d int, e text, f uuid,
+           g text) RETURNS uuid
          LANGUAGE plpgsql AS $$ BEGIN
              IF c = '{raising}' THEN RAISE EXCEPTION 'no such luck'; END IF;
              IF c <> '{bad}' THEN RETURN really_move(a, b, c, d, e, f, g); END IF;
@@ -457,13 +463,15 @@ async fn the_row_is_recorded_as_it_was(db: TestDatabase) {
         let output = change(&db, 0, &["promote", &text(id), "--ticket", "INC-7"]);
         let recorded: bool = db
             .scalar(&format!(
-                "SELECT i.before ->> 'error' LIKE 'System.TimeoutException%' AND (i.before ->> 'attempts')::int = 7
-                        AND i.before ? 'stream_id' AND i.dead_letter_id = d.dead_letter_id AND i.result = 'done'
-                        AND o.ticket = 'INC-7' AND o.action = 'promote' AND o.state = 'settled'
-                   FROM whizbang_operator.items AS i
-                   JOIN whizbang_operator.operations AS o USING (operation_id)
-                   JOIN wh_dead_letters AS d ON d.source_id = i.message_id
-                  WHERE o.operation_id = '{}'",
+                "SELECT i.before ->> 'error' LIKE 'System.TimeoutException%'
+                   AND (i.before ->> 'attempts')::int = 7
+                       AND i.before ? 'stream_id' AND i.dead_letter_id = d.dead_letter_id
+                         AND i.result = 'done'
+                       AND o.ticket = 'INC-7' AND o.action = 'promote' AND o.state = 'settled'
+                  FROM whizbang_operator.items AS i
+                  JOIN whizbang_operator.operations AS o USING (operation_id)
+                  JOIN wh_dead_letters AS d ON d.source_id = i.message_id
+                 WHERE o.operation_id = '{}'",
                 output.json()["summary"]["operation_id"].as_str().unwrap()
             ))
             .await;

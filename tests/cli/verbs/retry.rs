@@ -224,8 +224,9 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
     let copied: bool = db
         .scalar(
             "SELECT (s.stream_id, s.received_at, s.priority, s.is_event, s.partition_number)
-                  = (i.stream_id, i.received_at, i.priority, i.is_event, compute_partition(i.stream_id))
-               FROM wh_inbox AS i JOIN wh_inbox_state AS s USING (message_id)",
+                = (i.stream_id, i.received_at, i.priority, i.is_event,
+                  compute_partition(i.stream_id))
+             FROM wh_inbox AS i JOIN wh_inbox_state AS s USING (message_id)",
         )
         .await;
     assert!(copied);
@@ -242,7 +243,7 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
     let nullable: bool = db
         .scalar(
             "SELECT coalesce(bool_or(NOT attnotnull), false) FROM pg_attribute
-              WHERE attrelid = 'wh_perspective_events'::regclass AND attname = 'partition_number'",
+             WHERE attrelid = 'wh_perspective_events'::regclass AND attname = 'partition_number'",
         )
         .await;
     if nullable {

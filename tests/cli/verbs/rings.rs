@@ -143,7 +143,8 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
     // Imitate a service function that runs as part of the change.
     db.execute(&format!(
-        "CREATE FUNCTION queue() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
+        "CREATE FUNCTION queue() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path
+           FROM CURRENT AS $$
          BEGIN
              INSERT INTO wh_doorbell_queue (channel, payload) VALUES ('{}', 'schedule');
              RETURN NEW;

@@ -74,7 +74,8 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     let live = db.insert(live_instance()).await;
     let [first, second] = stream(&db, || Row::outbox().parked(), Row::outbox).await;
     db.execute(&format!(
-        "UPDATE wh_outbox SET instance_id = '{live}', lease_expiry = now() + interval '5m' WHERE message_id = '{second}'"
+        "UPDATE wh_outbox SET instance_id = '{live}', lease_expiry = now() + interval '5m' \
+         WHERE message_id = '{second}'"
     ))
     .await;
     let output = change(&db, 3, &["promote", &first, &second, "--generation", "g"]);

@@ -28,7 +28,8 @@ async fn until_waiting(db: &TestDatabase, sessions: i64) {
         let waiting: i64 = db
             .scalar(
                 "SELECT count(*) FROM pg_stat_activity
-                  WHERE datname = current_database() AND application_name = 'whizbang-cli' AND wait_event_type = 'Lock'",
+                 WHERE datname = current_database() AND application_name = 'whizbang-cli'
+                   AND wait_event_type = 'Lock'",
             )
             .await;
         if waiting == sessions {
@@ -172,7 +173,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
             let left: i64 = db
                 .scalar(
                     "SELECT count(*) FROM pg_stat_activity
-                      WHERE datname = current_database() AND application_name = 'whizbang-cli'",
+                     WHERE datname = current_database() AND application_name = 'whizbang-cli'",
                 )
                 .await;
             if left == 0 {
@@ -184,7 +185,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
         let records: i64 = db
             .scalar(
                 "SELECT (SELECT count(*) FROM whizbang_operator.audit)
-                      + (SELECT count(*) FROM whizbang_operator.operations)",
+                 + (SELECT count(*) FROM whizbang_operator.operations)",
             )
             .await;
         assert_eq!(records, 0, "{args:?}");

@@ -22,7 +22,8 @@ on_every_era_and_e!(
 /// Makes a value NULL that every schema has.
 async fn spoil(db: &TestDatabase, table: &str, column: &str, key: &str, id: Uuid) {
     db.execute(&format!(
-        "ALTER TABLE {table} ALTER {column} DROP NOT NULL; UPDATE {table} SET {column} = NULL WHERE {key} = '{id}'"
+        "ALTER TABLE {table} ALTER {column} DROP NOT NULL; \
+         UPDATE {table} SET {column} = NULL WHERE {key} = '{id}'"
     ))
     .await;
 }
@@ -132,7 +133,10 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     let note = change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
     assert_eq!(codes(&note), [json!("unreadable")]);
     let unchanged: i64 = db
-        .scalar("SELECT count(*) FROM wh_dead_letters WHERE failure_reason IS NULL AND recovery_status = 0")
+        .scalar(
+            "SELECT count(*) FROM wh_dead_letters \
+             WHERE failure_reason IS NULL AND recovery_status = 0",
+        )
         .await;
     assert_eq!(unchanged, 1);
     let park = Whizbang::new(&db)

@@ -1,10 +1,13 @@
 //! A model-based test of how the messages arrive that whizbang requeues.
 //!
-//! 1. Without `--allow-out-of-order`, no event runs out of order where the database shows evidence of it.
-//! 2. Without `--allow-lossy`, a message arrives with the type, stream, tenant and flags that it was sent with.
+//! 1. Without `--allow-out-of-order`, no event runs out of order where the database shows evidence
+//!    of it.
+//! 2. Without `--allow-lossy`, a message arrives with the type, stream, tenant and flags that it
+//!    was sent with.
 //!
-//! The simulated service has the inbox chain, imports from a broker, streams that refuse events, and the recovery of its
-//! era. Where the service itself reorders or damages a message, whizbang is not to blame.
+//! The simulated service has the inbox chain, imports from a broker, streams that refuse events,
+//! and the recovery of its era. Where the service itself reorders or damages a message, whizbang is
+//! not to blame.
 
 mod model;
 mod scenario;

@@ -1,4 +1,5 @@
-//! Runs the steps of a scenario, keeps track of what really happened, and checks each message that whizbang requeues.
+//! Runs the steps of a scenario, keeps track of what really happened, and checks each message that
+//! whizbang requeues.
 
 use std::collections::BTreeSet;
 
@@ -24,9 +25,11 @@ const NO_OVERRIDES: Overrides = Overrides {
 /// A message, and what the model knows about it.
 struct Tracked {
     message: Message,
-    /// It has its place in the stream: it was published, stored as a received event, or applied to its projection.
+    /// It has its place in the stream: it was published, stored as a received event, or applied to
+    /// its projection.
     has_place: bool,
-    /// Whizbang has requeued it without an override, so no later event may take a place before it does.
+    /// Whizbang has requeued it without an override, so no later event may take a place before it
+    /// does.
     must_go_first: bool,
     /// An operator has accepted that it lost something.
     is_damaged: bool,
@@ -100,7 +103,8 @@ impl<'a> Model<'a> {
 
         db.insert(Row::cursor(stream, None)).await;
 
-        // Most services have handled other messages before, which show whizbang what is usual for each type.
+        // Most services have handled other messages before, which show whizbang what is usual for
+        // each type.
         if !seed.is_multiple_of(4) {
             for kind in [MessageKind::Event, MessageKind::EphemeralEvent] {
                 db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event())
@@ -120,7 +124,8 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// Lets the service finish its work, and empties its tables. Returns how many requeued messages were checked.
+    /// Lets the service finish its work, and empties its tables. Returns how many requeued messages
+    /// were checked.
     pub async fn finish(mut self) -> usize {
         let work = Step::Work {
             fatal: [false; MESSAGES],
@@ -135,8 +140,8 @@ impl<'a> Model<'a> {
         }
 
         self.worker.take().unwrap().vanish().await;
-        let tables = "wh_outbox wh_inbox wh_perspective_events wh_perspective_cursors wh_dead_letters wh_event_store \
-                      wh_active_streams wh_service_instances";
+        let tables = "wh_outbox wh_inbox wh_perspective_events wh_perspective_cursors \
+                      wh_dead_letters wh_event_store wh_active_streams wh_service_instances";
         for table in tables.split_whitespace() {
             self.db.execute(&format!("DELETE FROM {table}")).await;
         }
@@ -253,7 +258,8 @@ impl<'a> Model<'a> {
             return;
         };
         let handed_over = format!(
-            "SELECT ARRAY(SELECT message_id FROM whizbang_operator.items WHERE operation_id = '{operation}' AND code = 'handed-over')"
+            "SELECT ARRAY(SELECT message_id FROM whizbang_operator.items \
+             WHERE operation_id = '{operation}' AND code = 'handed-over')"
         );
         let handed_over: Vec<Uuid> = self.db.scalar(&handed_over).await;
         for tracked in &mut self.messages {
@@ -261,7 +267,8 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// An undo restores a row exactly, even one that the service has damaged, so only its order is checked.
+    /// An undo restores a row exactly, even one that the service has damaged, so only its order is
+    /// checked.
     async fn undo(&mut self, back: usize) {
         let Some(operation) = self.operations.iter().rev().nth(back).cloned() else {
             return;
@@ -277,7 +284,8 @@ impl<'a> Model<'a> {
             let is_as_sent = self.table == WorkTable::Perspective || self.is_as_sent(index).await;
             if is_as_sent {
                 self.check_order(index, NO_OVERRIDES).await;
-                // The service's own recovery may have put the row behind later ones before it was promoted.
+                // The service's own recovery may have put the row behind later ones before it was
+                // promoted.
                 self.messages[index].must_go_first = false;
             }
         }
@@ -403,7 +411,8 @@ impl<'a> Model<'a> {
     async fn succeed(&mut self, id: Uuid) {
         if self.table == WorkTable::Perspective {
             let advance = format!(
-                "UPDATE wh_perspective_cursors SET last_event_id = greatest(last_event_id, '{id}') WHERE perspective_name = '{PERSPECTIVE}'"
+                "UPDATE wh_perspective_cursors SET last_event_id = greatest(last_event_id, '{id}') \
+                 WHERE perspective_name = '{PERSPECTIVE}'"
             );
             self.db.execute(&advance).await;
         }
@@ -438,7 +447,7 @@ impl<'a> Model<'a> {
         self.db
             .execute(&format!(
                 "UPDATE {state} SET instance_id = NULL, lease_expiry = NULL,
-                                    scheduled_for = CASE WHEN scheduled_for = 'infinity' THEN scheduled_for END"
+                 scheduled_for = CASE WHEN scheduled_for = 'infinity' THEN scheduled_for END"
             ))
             .await;
         if self.table == WorkTable::Inbox {
@@ -463,7 +472,8 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// The unfinished rows of the work table, in the order in which the service runs them (facts §4).
+    /// The unfinished rows of the work table, in the order in which the service runs them
+    /// (facts §4).
     async fn queue(&self) -> Vec<Uuid> {
         let era = self.db.era();
         let (table, order) = match self.table {
@@ -476,7 +486,8 @@ impl<'a> Model<'a> {
         let key = self.table.key();
         self.db
             .scalar(&format!(
-                "SELECT ARRAY(SELECT {key} FROM {table} WHERE processed_at IS NULL ORDER BY {order})"
+                "SELECT ARRAY(SELECT {key} FROM {table} WHERE processed_at IS NULL \
+                 ORDER BY {order})"
             ))
             .await
     }
@@ -493,17 +504,21 @@ impl<'a> Model<'a> {
         self.queued().await.contains(&index)
     }
 
-    /// Whether the newest dead letter of a message that is not queued could still be replayed without an override.
+    /// Whether the newest dead letter of a message that is not queued could still be replayed
+    /// without an override.
     async fn is_open_dead_letter(&self, index: usize) -> bool {
         let is_open = format!(
-            "SELECT coalesce((SELECT recovered_at IS NULL AND recovery_status IN (0, 2) AND operator_disposition <> 3
-                              FROM wh_dead_letters WHERE source_id = '{}' ORDER BY dead_lettered_at DESC LIMIT 1), false)",
+            "SELECT coalesce((SELECT recovered_at IS NULL AND recovery_status IN (0, 2)
+               AND operator_disposition <> 3
+             FROM wh_dead_letters
+               WHERE source_id = '{}' ORDER BY dead_lettered_at DESC LIMIT 1), false)",
             self.messages[index].message.id
         );
         !self.is_queued(index).await && self.db.scalar(&is_open).await
     }
 
-    /// Whether the message is an event, and the database has another event of its type to show that.
+    /// Whether the message is an event, and the database has another event of its type to show
+    /// that.
     async fn is_known_event(&self, index: usize) -> bool {
         let Tracked {
             message,

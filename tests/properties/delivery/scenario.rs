@@ -50,7 +50,8 @@ pub enum Step {
     Undo {
         back: usize,
     },
-    /// The service claims what it can, and these messages fail for good. The others succeed, or fail once.
+    /// The service claims what it can, and these messages fail for good. The others succeed, or
+    /// fail once.
     Work {
         fatal: [bool; MESSAGES],
         others_succeed: bool,

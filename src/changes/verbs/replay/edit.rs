@@ -56,8 +56,8 @@ impl Verb for Editing {
             let Some(known) = &item.facts else { continue };
             if known.facts.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
-                    "receivers treat the new id as a different message and will handle it even if they \
-                     already handled the original"
+                    "receivers treat the new id as a different message and will handle it even if \
+                     they already handled the original"
                         .to_owned(),
                 );
             }
@@ -175,8 +175,8 @@ impl Editing {
     }
 }
 
-/// Objects to messages without a body of their own, and to stored events, of which the service would keep both
-/// versions.
+/// Objects to messages without a body of their own, and to stored events, of which the service
+/// would keep both versions.
 pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRules) {
     for item in planned {
         let Some(known) = &item.facts else { continue };
@@ -184,7 +184,8 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
             let message = "a projection row only references an event, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
-            let message = "only the service can fully requeue an inbox message, and it doesn't accept an edited body";
+            let message = "only the service can fully requeue an inbox message, and it doesn't \
+                           accept an edited body";
             item.objections
                 .push(Objection::new("service-only", message));
         } else if known.facts.details.body == Body::InEventStore {
@@ -192,7 +193,7 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.details.event.is_some() {
             let message = "the service would store the edited event alongside the original, so \
-             projections would apply both";
+                           projections would apply both";
             item.objections
                 .push(Objection::new("event-stored", message));
         }

@@ -16,7 +16,8 @@ overrides! {
     // Flags that override objections to a replay.
     #[command(next_help_heading = "Replay")]
     pub struct Overrides {
-        /// Give up older dead letters of the same message, from which the service could run it again
+        /// Give up older dead letters of the same message, from which the service could run it
+        /// again
         supersede_older = "supersede-older",
         /// Also dead letters that were given up, and those that somebody holds
         override_disposition = "override-disposition",
@@ -28,7 +29,8 @@ overrides! {
         break_at_most_once = "break-at-most-once",
         /// Include messages whose tenant, kind or event flags can't be restored
         allow_lossy = "allow-lossy",
-        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
+        /// Include messages that would run before an earlier dead letter of their stream, or after
+        /// newer messages
         allow_out_of_order = "allow-out-of-order",
         /// Also messages of sagas that have ended or are being compensated
         include_closed_sagas = "include-closed-sagas",
@@ -38,10 +40,12 @@ overrides! {
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Replay")]
 pub struct Options {
-    /// The filter's `--table`, which picks one dead letter if a message has dead letters from several tables.
+    /// The filter's `--table`, which picks one dead letter if a message has dead letters from
+    /// several tables.
     #[arg(skip)]
     pub table: Option<SourceTable>,
-    /// Whether the selection is a filter that does not explicitly ask for dead letters held by a person.
+    /// Whether the selection is a filter that does not explicitly ask for dead letters held by a
+    /// person.
     #[arg(skip)]
     #[serde(default, rename = "found_unasked")]
     pub skip_held: bool,
@@ -80,7 +84,8 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are ignored.
+    /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are
+    /// ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
         Ok(Self {
             overrides: Overrides::recorded(parameters),

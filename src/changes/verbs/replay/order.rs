@@ -1,4 +1,5 @@
-//! Gathers the evidence about the order of dead letters in their streams, for every change that lets them run.
+//! Gathers the evidence about the order of dead letters in their streams, for every change that
+//! lets them run.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -118,7 +119,8 @@ impl StreamOrder {
         self.queues.objection(letter, batch)
     }
 
-    /// Objects if the place that the row had before it was promoted is now ahead of an earlier message.
+    /// Objects if the place that the row had before it was promoted is now ahead of an earlier
+    /// message.
     pub fn earlier_requeued(&self, letter: Uuid) -> Option<Objection> {
         let former = self.former_places.get(&letter)?;
         let overtakes = former.overtakes(&self.neighbours(letter))
@@ -129,7 +131,8 @@ impl StreamOrder {
 
         overtakes.then(|| {
             let message = format!(
-                "its former place is now ahead of an earlier message that was requeued; use {} instead",
+                "its former place is now ahead of an earlier message that was requeued; use {} \
+                 instead",
                 command!("replay {letter}")
             );
             Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
@@ -166,7 +169,8 @@ fn letters_among(found: &ReplayCandidates, is_asked: impl Fn(&Uuid) -> bool) -> 
         .collect()
 }
 
-/// The types of the received messages for which the event store and the audit log leave questions open.
+/// The types of the received messages for which the event store and the audit log leave questions
+/// open.
 fn types_to_sample(
     letters: &[&DeadLetter],
     details: &BTreeMap<Uuid, Details>,
@@ -193,7 +197,8 @@ fn types_to_sample(
     own.chain(others).cloned().collect()
 }
 
-/// Drops the dead letters of other services, which can be in this table and use the same stream ids (facts §0).
+/// Drops the dead letters of other services, which can be in this table and use the same stream ids
+/// (facts §0).
 async fn drop_foreign(
     tx: &mut ReadTx<'_>,
     letters: &mut Vec<StreamLetter>,

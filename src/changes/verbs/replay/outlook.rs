@@ -30,7 +30,8 @@ pub struct Outlook {
 
 impl Outlook {
     fn of<F>(item: &Planned<F>) -> Self {
-        // Judge each dead letter as if it were replayed alone, even if another one in the batch has the same message.
+        // Judge each dead letter as if it were replayed alone, even if another one in the batch has
+        // the same message.
         let mut decisive = item.decisive(&[]);
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
@@ -79,8 +80,8 @@ impl Outlook {
 
 /// Predicts the replay of each dead letter in its service.
 ///
-/// The dead letters of a service are left out if the role lacks privileges, the schema is too old, the configuration is
-/// unreadable, or the check times out.
+/// The dead letters of a service are left out if the role lacks privileges, the schema is too old,
+/// the configuration is unreadable, or the check times out.
 pub async fn outlooks(
     store: &mut Store,
     settings: &Settings,

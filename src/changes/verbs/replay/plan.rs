@@ -211,7 +211,8 @@ fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> Planned<Item> {
         .collect();
     let candidates = candidates.join(", ");
     let message = format!(
-        "the message has open dead letters from several tables; use --table or specify one of: {candidates}"
+        "the message has open dead letters from several tables; use --table or specify one of: \
+         {candidates}"
     );
     Planned::ambiguous(named, message)
 }
@@ -291,7 +292,8 @@ impl Planner<'_> {
         })
     }
 
-    /// Whether to leave an inbox message to the service. `restoration` is what we could do ourselves.
+    /// Whether to leave an inbox message to the service. `restoration` is what we could do
+    /// ourselves.
     fn hands_over(&self, facts: &Facts, restoration: &Restoration) -> bool {
         let letter = &facts.choice.chosen.letter;
         // If its policy allows no attempts, the service would only hold the message again.
@@ -299,13 +301,15 @@ impl Planner<'_> {
             && facts.table == Some(WorkTable::Inbox)
             && policy(letter.failure_reason).max_attempts > 0;
 
-        // The service requeues at a time and in an order of its own, which would decide the order of the events.
+        // The service requeues at a time and in an order of its own, which would decide the order
+        // of the events.
         let we_must = self.order.is_contested(letter.dead_letter_id);
         let we_can = restoration.truly_lost().next().is_none();
         service_can && !(we_must && we_can)
     }
 
-    /// Objects to the items that would overtake a dead letter, which depends on how the other items are requeued.
+    /// Objects to the items that would overtake a dead letter, which depends on how the other items
+    /// are requeued.
     fn check_earlier_letters(&self, planned: &mut [Planned<Item>]) {
         let member = |item: &Planned<Item>| {
             let requeue = if item.facts.as_ref()?.facts.handed_over {
@@ -327,7 +331,8 @@ impl Planner<'_> {
 
     /// Chooses the time of a row without neighbours.
     ///
-    /// An inbox row keeps its original time only if that is too recent for maintenance to delete it soon (facts §6.11).
+    /// An inbox row keeps its original time only if that is too recent for maintenance to delete it
+    /// soon (facts §6.11).
     fn alone(&self, table: Option<WorkTable>, details: &Details) -> Instant {
         let original = details.before.and_then(|before| before.created_at);
         match table {
@@ -341,7 +346,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Places the accepted outbox rows of each stream in id order, then sets the effect and warnings of every item.
+    /// Places the accepted outbox rows of each stream in id order, then sets the effect and
+    /// warnings of every item.
     fn place(&self, planned: &mut [Planned<Item>]) {
         let overrides = self.options.overrides.given();
         let again = self.options.overrides.again;
@@ -422,7 +428,8 @@ impl Planner<'_> {
         Unplaced {
             message_id: letter.source_id,
             saved,
-            // Without a before-image, guess the time from the event or the id. The neighbours limit the guess.
+            // Without a before-image, guess the time from the event or the id. The neighbours limit
+            // the guess.
             original: former
                 .map(|former| former.at)
                 .or(details.event.map(|event| event.created_at))
@@ -468,8 +475,8 @@ impl Item {
         effect
     }
 
-    /// Builds the `after` value for the audit. `superseded` holds the before-images of the message's other dead
-    /// letters.
+    /// Builds the `after` value for the audit. `superseded` holds the before-images of the
+    /// message's other dead letters.
     pub fn after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
         let facts = &self.facts;
         let others = facts

@@ -15,8 +15,8 @@ use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::record::closed_sagas::{self, Sought};
 
-/// Returns the saga definitions to check against. An unreadable configuration is an error, unless closed sagas are
-/// included.
+/// Returns the saga definitions to check against. An unreadable configuration is an error, unless
+/// closed sagas are included.
 pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&'s [Definition]> {
     if options.overrides.include_closed_sagas {
         return Ok(&settings.sagas.shown().value);
@@ -29,8 +29,8 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
 
 /// Finds the sagas of the messages, by dead letter.
 ///
-/// Projections are exempt, because they only follow what happened and must catch up. An unreadable saga is an error,
-/// unless closed sagas are included; then it is reported as unknown.
+/// Projections are exempt, because they only follow what happened and must catch up. An unreadable
+/// saga is an error, unless closed sagas are included; then it is reported as unknown.
 pub(super) async fn of(
     tx: &mut ReadTx<'_>,
     sought: Sought<'_>,

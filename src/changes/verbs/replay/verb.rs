@@ -1,4 +1,5 @@
-//! Applies a replay: locks the dead letters, puts their messages back, updates the dead letters, and wakes the workers.
+//! Applies a replay: locks the dead letters, puts their messages back, updates the dead letters,
+//! and wakes the workers.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,8 +46,8 @@ pub struct Replaying {
 
 /// Rebuilds the verb from a recorded plan.
 ///
-/// Fails if the configuration has lost a saga definition that the plan used, because its closed sagas would go
-/// unnoticed.
+/// Fails if the configuration has lost a saga definition that the plan used, because its closed
+/// sagas would go unnoticed.
 pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + use<>> {
     let options = Options::recorded(parameters)?;
     let sagas = sagas::guarded(settings, &options)?;
@@ -153,8 +154,8 @@ impl Verb for Replaying {
         let wait = exact(longest_wait(count as u64));
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(format!(
-                "unless the service is busy, it will requeue the message within {wait}, behind any others \
-                 waiting in its stream"
+                "unless the service is busy, it will requeue the message within {wait}, behind any \
+                 others waiting in its stream"
             ));
         }
     }
@@ -183,10 +184,11 @@ impl Verb for Replaying {
         Ok(items().map(subject).collect())
     }
 
-    /// Without the outbox's index by stream, every chunk scans the outbox, so larger chunks are faster.
+    /// Without the outbox's index by stream, every chunk scans the outbox, so larger chunks are
+    /// faster.
     ///
-    /// Even larger chunks would need too many stream locks (`lock_streams.sql`), and two connections would wait for
-    /// each other.
+    /// Even larger chunks would need too many stream locks (`lock_streams.sql`), and two
+    /// connections would wait for each other.
     fn chunk(&self, capabilities: &Capabilities) -> u32 {
         if capabilities.outbox_stream_index() {
             bulk::CHUNK
@@ -213,7 +215,8 @@ impl Verb for Replaying {
         on_locked: OnLocked,
     ) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
-            // A bulk change locks all dead letters of the messages, so that it need not look up their owners first.
+            // A bulk change locks all dead letters of the messages, so that it need not look up
+            // their owners first.
             return replay::lock(tx, ids).await.map(Locks::without_lookup);
         }
         let found = locate(tx, ids, &self.options).await?;
@@ -238,7 +241,8 @@ impl Verb for Replaying {
         let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
         let mut related = RelatedRows::default();
         let by_service = tx.capabilities().recovery().follows_message;
-        // Recording each item in one statement is faster, but leaves no way to add the side effects of unknown triggers.
+        // Recording each item in one statement is faster, but leaves no way to add the side effects
+        // of unknown triggers.
         let records_at_once = !by_service && tx.capabilities().unknown.is_empty();
         if !records_at_once {
             disposition::record_before(tx, items).await?;
@@ -394,8 +398,8 @@ impl Replaying {
         recovery::recover(tx, table, replays, partitions).await
     }
 
-    /// Updates observation counts as the service's recovery would, supersedes other dead letters so that nothing runs
-    /// twice, and wakes the workers.
+    /// Updates observation counts as the service's recovery would, supersedes other dead letters so
+    /// that nothing runs twice, and wakes the workers.
     async fn follow_up(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -403,7 +407,8 @@ impl Replaying {
         members: &[&Item],
         related: &mut RelatedRows,
     ) -> Result<Notified> {
-        // If the service's own function puts the messages back, it also updates their observation counts.
+        // If the service's own function puts the messages back, it also updates their observation
+        // counts.
         let counts =
             !tx.capabilities().recovery().follows_message || self.options.reset_observations;
         if table == WorkTable::Inbox && counts {

@@ -1,7 +1,8 @@
 //! The rules of `undo`, which takes an operation back item by item.
 //!
-//! The record of an item has the old row in `before`, and everything that the change altered in `after`. An item
-//! is refused if its row no longer matches `after`. Add each new verb to `UndoMethod::of`.
+//! The record of an item has the old row in `before`, and everything that the change altered in
+//! `after`. An item is refused if its row no longer matches `after`. Add each new verb to
+//! `UndoMethod::of`.
 
 mod plan;
 mod verb;
@@ -156,7 +157,8 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             ),
         ),
         Action::Prune => (
-            "the saved rows were deleted, but the audit log still lists each change and its messages",
+            "the saved rows were deleted, but the audit log still lists each change and its \
+             messages",
             format!(
                 "{} shows what was done, by whom and why",
                 command!("audit list")
@@ -177,7 +179,8 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             )
         }
         Action::Migrate => (
-            "the `whizbang_operator` schema holds the audit log, including this change, and only migrates forward",
+            "the `whizbang_operator` schema holds the audit log, including this change, and only \
+             migrates forward",
             "to remove it, restore a database backup".to_owned(),
         ),
         _ => (

@@ -59,7 +59,8 @@ pub async fn find(
             named.entry(id).or_default().push(done);
         }
     }
-    // A message can be in two tables, and then has two items. Each repetition of its id takes the next one.
+    // A message can be in two tables, and then has two items. Each repetition of its id takes the
+    // next one.
     let mut chosen = Vec::with_capacity(ids.len());
     for id in ids {
         let items = named.get_mut(id).filter(|items| !items.is_empty());
@@ -89,16 +90,22 @@ pub async fn find(
         if !done.has_image && options.method != UndoMethod::Remove && pruned.is_none() {
             return unknown();
         }
-        let Some(table) = done.work_table else { return unknown() };
-        let later = done.stream_id.and_then(|stream| requeued_since.get(&stream));
+        let Some(table) = done.work_table else {
+            return unknown();
+        };
+        let later = done
+            .stream_id
+            .and_then(|stream| requeued_since.get(&stream));
         let mut item = drift.judge(id, done, table, options);
         if let Some(later) = later {
             item.warnings.push(format!(
-                "other messages of its stream were requeued since, and may now run without it; to withdraw them too, run {}",
+                "other messages of its stream were requeued since, and may now run without it; to \
+                 withdraw them too, run {}",
                 command!("undo {later}")
             ));
         }
-        if let Some(pruned) = pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
+        if let Some(pruned) =
+            pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
         {
             let message = format!("its saved row was {pruned}");
             item.objections = vec![Objection::new("pruned", message)];
@@ -151,7 +158,8 @@ pub async fn plan(
                 );
             }
             if options.method == UndoMethod::PutBack {
-                // Renew the time of an old row, as a replay does, or the service would delete it at once (facts §6.11).
+                // Renew the time of an old row, as a replay does, or the service would delete it at
+                // once (facts §6.11).
                 let old = table == WorkTable::Inbox && row.created_at < young;
                 let placed_at = if old { tx.now() } else { row.created_at };
                 if let Some(facts) = &mut item.facts {
@@ -179,13 +187,15 @@ pub async fn plan(
     Ok(planned)
 }
 
-/// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged stream.
+/// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged
+/// stream.
 async fn check_rerun(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<Item>],
     options: Options,
 ) -> Result<()> {
-    // A note changes nothing about whether its message runs, and neither does a change to a dead letter that was due.
+    // A note changes nothing about whether its message runs, and neither does a change to a dead
+    // letter that was due.
     let revives = matches!(
         options.action,
         Action::Promote | Action::Hold | Action::GiveUp | Action::Edit
@@ -211,7 +221,8 @@ async fn check_rerun(
         questions.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
         tx.foresee(questions).await;
     }
-    // Other undos only hand a dead letter back to the service, in the state in which the service had it.
+    // Other undos only hand a dead letter back to the service, in the state in which the service
+    // had it.
     let requeue =
         (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
     let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter).await?;
@@ -262,8 +273,9 @@ async fn warn_of_what_stays(
             .is_some_and(|item| added.contains(&item.done.ordinal))
         {
             item.warnings.push(
-                "the event that the service stored when it requeued the message stays in the event store"
-                    .to_owned(),
+                "the event that the service stored when it requeued the message stays in the event \
+                 store"
+                .to_owned(),
             );
         }
     }
@@ -389,8 +401,8 @@ fn moved_on(
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
             "not-recorded",
-            "it was changed by an older version of whizbang, which did not record the dead letter's \
-             resulting state",
+            "it was changed by an older version of whizbang, which did not record the dead \
+             letter's resulting state",
         ));
     }
     if done.handed_over {
@@ -478,8 +490,8 @@ fn warn_of_fate(
         .as_ref()
         .and_then(|item| item.done.scheduled_after);
     let due = row.scheduled_for;
-    // Warn about the next claim only if the undo brings it forward. It does not if the row will wait at least as long
-    // as it does now, or gets its lease back.
+    // Warn about the next claim only if the undo brings it forward. It does not if the row will
+    // wait at least as long as it does now, or gets its lease back.
     let sooner = match options.action {
         Action::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
         Action::Release => false,
@@ -499,8 +511,8 @@ fn warn_of_fate(
     }
 }
 
-/// Objects if the undo would make a message run twice, because it can run from another dead letter or has come back
-/// since. `letters` has the dead letter of each item that would run.
+/// Objects if the undo would make a message run twice, because it can run from another dead letter
+/// or has come back since. `letters` has the dead letter of each item that would run.
 async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<Item>],

@@ -225,7 +225,8 @@ impl Verb for Undoing {
         on_locked: OnLocked,
     ) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
-            // A bulk change locks the rows that the record names, without checking that they still exist.
+            // A bulk change locks the rows that the record names, without checking that they still
+            // exist.
             let Options {
                 operation, method, ..
             } = self.options;
@@ -236,7 +237,8 @@ impl Verb for Undoing {
             let rows: Vec<_> = rows
                 .filter_map(|done| Some((done.work_table?, done.row_id)))
                 .collect();
-            // If a message is in two tables, only `find` can tell whether a row that we failed to lock is busy or gone.
+            // If a message is in two tables, only `find` can tell whether a row that we failed to
+            // lock is busy or gone.
             let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
             if distinct.len() == rows.len() {
                 let letters = done.iter().filter(|_| method != UndoMethod::Row);

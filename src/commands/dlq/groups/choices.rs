@@ -1,4 +1,5 @@
-//! The commands that `dlq groups` suggests. A change is suggested only if it would affect at least one dead letter.
+//! The commands that `dlq groups` suggests. A change is suggested only if it would affect at least
+//! one dead letter.
 
 use std::collections::BTreeSet;
 

@@ -32,8 +32,8 @@ impl ByError {
         let answers = fleet.ask(async |context| {
             depth::choose(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
-            // An error that is rare in each service may be the most frequent of the fleet, so `--limit` is applied
-            // after merging.
+            // An error that is rare in each service may be the most frequent of the fleet, so
+            // `--limit` is applied after merging.
             let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
             filter
                 .messages

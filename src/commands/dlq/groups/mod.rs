@@ -42,7 +42,8 @@ struct FailedRows {
 type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 
 impl ByError {
-    /// Groups dead letters by error signature, including recovered ones unless the filter excludes them.
+    /// Groups dead letters by error signature, including recovered ones unless the filter excludes
+    /// them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = self.groups.limit;
         let with_work = self.work;
@@ -145,7 +146,8 @@ async fn fetch(
     Ok(homes)
 }
 
-/// Counts the failed work rows that match the conditions which dead letters and work rows have in common.
+/// Counts the failed work rows that match the conditions which dead letters and work rows have in
+/// common.
 async fn add_failed(
     work: &mut FailedByError,
     tx: &mut ReadTx<'_>,
@@ -175,7 +177,8 @@ async fn add_failed(
     .await
 }
 
-/// Returns the rows of one service and its total number of groups. Errors that only work rows have come last.
+/// Returns the rows of one service and its total number of groups. Errors that only work rows have
+/// come last.
 fn lines(
     groups: Vec<Group>,
     work: Option<FailedByError>,
@@ -231,7 +234,8 @@ pub struct ErrorLine {
 /// The width to which an error is cut in a table.
 const ERROR_WIDTH: usize = 160;
 
-/// The normalized error. Tables cut it at the end, because its beginning is what tells errors apart.
+/// The normalized error. Tables cut it at the end, because its beginning is what tells errors
+/// apart.
 fn error_text(line: &ErrorLine) -> Option<String> {
     let text = line
         .error
@@ -265,15 +269,36 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
     doc: "Dead letters that share one error",
     columns: &[
         InService::SERVICE,
-        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text (match these with `--signature none`)")
-            .shows(|line| (line.short || line.signature.is_some()).then(|| ErrorGroupKey(line.signature).to_string()).into()),
-        Column::new("count", "number of dead letters that match the filter").right()
+        Column::new(
+            "signature",
+            "error signature, for use with `--signature`; null if there is no usable error text \
+             (match these with `--signature none`)",
+        )
+        .shows(|line| {
+            (line.short || line.signature.is_some())
+                .then(|| ErrorGroupKey(line.signature).to_string())
+                .into()
+        }),
+        Column::new("count", "number of dead letters that match the filter")
+            .right()
             .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),
-        Column::new("work_rows", "number of failed work rows with this error (requires --work)").right()
-            .shows(|line| line.work_rows.into()),
-        Column::new("streams", "number of streams affected").right().spare()
-            .shows(|line| line.letters.as_ref().map_or(0, |group| group.streams).into()),
-        Column::new("first_seen", "when the first one was dead-lettered").spare()
+        Column::new(
+            "work_rows",
+            "number of failed work rows with this error (requires --work)",
+        )
+        .right()
+        .shows(|line| line.work_rows.into()),
+        Column::new("streams", "number of streams affected")
+            .right()
+            .spare()
+            .shows(|line| {
+                line.letters
+                    .as_ref()
+                    .map_or(0, |group| group.streams)
+                    .into()
+            }),
+        Column::new("first_seen", "when the first one was dead-lettered")
+            .spare()
             .shows(|line| line.letters.as_ref().map(|group| group.oldest).into()),
         Column::new("last_seen", "when the last one was dead-lettered")
             .shows(|line| line.letters.as_ref().map(|group| group.newest).into()),
@@ -282,40 +307,88 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "whether the error first appeared in the latest generation",
         )
         .spare()
-        .shows(|line| line.letters.as_ref().filter(|group| group.new_in.is_some()).map(|group| group.is_new).into()),
+        .shows(|line| {
+            line.letters
+                .as_ref()
+                .filter(|group| group.new_in.is_some())
+                .map(|group| group.is_new)
+                .into()
+        }),
         Column::new(
             "new_in",
-            "service build in which the error first appeared, across all remaining dead letters regardless of the filter",
+            "service build in which the error first appeared, across all remaining dead letters \
+             regardless of the filter",
         )
         .wide()
-        .shows(|line| line.letters.as_ref().and_then(|group| group.new_in.clone()).into()),
-        Column::new("error", "error type and message, with IDs and numbers removed").whole()
-            .shows(|line| error_text(line).into()),
-        Column::new("sample_id", "ID of the newest dead letter").wide()
+        .shows(|line| {
+            line.letters
+                .as_ref()
+                .and_then(|group| group.new_in.clone())
+                .into()
+        }),
+        Column::new(
+            "error",
+            "error type and message, with IDs and numbers removed",
+        )
+        .whole()
+        .shows(|line| error_text(line).into()),
+        Column::new("sample_id", "ID of the newest dead letter")
+            .wide()
             .shows(|line| line.letters.as_ref().map(|group| group.sample_id).into()),
-        Column::new("sample_error", "first line of that dead letter's error").wide()
-            .shows(|line| line.letters.as_ref().and_then(|group| group.error.as_deref()?.lines().next()).into()),
-        Column::new("fingerprints", "up to ten error fingerprints computed by the service").wide()
-            .shows(|line| line.letters.as_ref().map(|group| group.fingerprints.clone()).into()),
+        Column::new("sample_error", "first line of that dead letter's error")
+            .wide()
+            .shows(|line| {
+                line.letters
+                    .as_ref()
+                    .and_then(|group| group.error.as_deref()?.lines().next())
+                    .into()
+            }),
+        Column::new(
+            "fingerprints",
+            "up to ten error fingerprints computed by the service",
+        )
+        .wide()
+        .shows(|line| {
+            line.letters
+                .as_ref()
+                .map(|group| group.fingerprints.clone())
+                .into()
+        }),
         Column::new(
             "verdict",
-            "recommended action, as explained by `classify`; mixed verdicts are listed with counts, such as `quarantine 12, retry 2`",
+            "recommended action, as explained by `classify`; mixed verdicts are listed with \
+             counts, such as `quarantine 12, retry 2`",
         )
         .wide()
         .needs(Lookup::Verdict)
-        .shows(|line| line.letters.as_ref().map(verdicts).filter(|text| !text.is_empty()).into()),
+        .shows(|line| {
+            line.letters
+                .as_ref()
+                .map(verdicts)
+                .filter(|text| !text.is_empty())
+                .into()
+        }),
         Column::new(
             "needs_you",
-            "number of dead letters that are waiting for an operator's decision because the service won't recover them automatically",
+            "number of dead letters that are waiting for an operator's decision because the \
+             service won't recover them automatically",
         )
         .labelled("To decide")
         .right()
-        .shows(|line| line.letters.as_ref().map(|group| group.needs_decision).into()),
+        .shows(|line| {
+            line.letters
+                .as_ref()
+                .map(|group| group.needs_decision)
+                .into()
+        }),
     ],
     id: "signature",
     shape: Shape::List,
     summary: &[
-        ("groups", "total number of groups, including those not shown"),
+        (
+            "groups",
+            "total number of groups, including those not shown",
+        ),
         ("total", "total number of dead letters in all groups"),
     ],
 };

@@ -1,4 +1,5 @@
-//! The state of the screen, and what each key does to it. Nothing here reads the database or the terminal.
+//! The state of the screen, and what each key does to it. Nothing here reads the database or the
+//! terminal.
 
 use std::collections::VecDeque;
 
@@ -340,8 +341,8 @@ fn movement(key: KeyCode) -> Option<isize> {
     })
 }
 
-/// Whether a command line is known to change nothing. Commands such as `runbook` and `check` may, depending on their
-/// arguments.
+/// Whether a command line is known to change nothing. Commands such as `runbook` and `check` may,
+/// depending on their arguments.
 pub fn is_read_only(line: &str) -> bool {
     let words = shlex::split(line).unwrap_or_default();
     let words: Vec<&str> = words

@@ -66,7 +66,8 @@ pub struct Finished {
 }
 
 impl Finished {
-    /// The entry for the log, given the operations that the command recorded, and the change that it reverted.
+    /// The entry for the log, given the operations that the command recorded, and the change that
+    /// it reverted.
     pub fn entry(&self, operations: &[Operation]) -> (Row, Option<Uuid>) {
         let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
         // A repair also records an operation for holding the saga's messages.

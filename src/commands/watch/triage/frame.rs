@@ -1,4 +1,5 @@
-//! Draws the screen. It depends only on the [`Board`], and says everything in words, so it works without colour.
+//! Draws the screen. It depends only on the [`Board`], and says everything in words, so it works
+//! without colour.
 
 use std::time::Duration;
 
@@ -20,7 +21,8 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::view::{sparkline, wrap};
 
-/// From this height on, the screen has room for the table of work rows and for more rows in each section.
+/// From this height on, the screen has room for the table of work rows and for more rows in each
+/// section.
 const TALL: u16 = 36;
 /// From this width on, rows show their extra facts.
 const WIDE: u16 = 110;

@@ -1,6 +1,7 @@
 //! The keys that run commands. This one table drives the dispatch, the footer and the help.
 //!
-//! A key only builds an ordinary command line. It never adds `--yes` or a flag that overrides a refusal.
+//! A key only builds an ordinary command line. It never adds `--yes` or a flag that overrides a
+//! refusal.
 
 use uuid::Uuid;
 

@@ -80,7 +80,8 @@ impl Listing {
         }
     }
 
-    /// The command that counts the dead letters to replay after an outage, if this list offers that.
+    /// The command that counts the dead letters to replay after an outage, if this list offers
+    /// that.
     pub fn transient_command(&self) -> Option<String> {
         let (status, condition) = TRANSIENT;
         (*self == Self::Groups(NEEDS_DECISION))
@@ -202,8 +203,8 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
             Fields(row).error().unwrap_or_default()
         )
     });
-    let about = "These errors look transient, so a replay may succeed once the outage is over. The count \
-                 includes dead letters that the service would retry later.";
+    let about = "These errors look transient, so a replay may succeed once the outage is over. The \
+                 count includes dead letters that the service would retry later.";
     Some(Row {
         text: format!("After an outage: replay {count} with a transient error"),
         details: Details::Text([about.to_owned()].into_iter().chain(errors).collect()),

@@ -82,7 +82,8 @@ fn problem(need: &needs::Need<'_>) -> Section {
         ..
     } = need.finding;
     let listing = Listing::of_check(name);
-    // The check's message may count more than the heading does, such as dead letters that the service will retry.
+    // The check's message may count more than the heading does, such as dead letters that the
+    // service will retry.
     let summary = if listing.is_some() {
         need.text
     } else {

@@ -1,4 +1,5 @@
-//! One list with its selection, marks and filter. They follow ids, so a refresh never changes what a key acts on.
+//! One list with its selection, marks and filter. They follow ids, so a refresh never changes what
+//! a key acts on.
 
 use super::keys::Chosen;
 use super::row::{Band, Row, Section, Target};
@@ -231,7 +232,8 @@ impl Page {
             .collect()
     }
 
-    /// Marks or unmarks the selection. Marks on another kind of row are dropped. Returns false if it can't be marked.
+    /// Marks or unmarks the selection. Marks on another kind of row are dropped. Returns false if
+    /// it can't be marked.
     pub fn toggle_mark(&mut self) -> bool {
         let covered = self
             .selection()

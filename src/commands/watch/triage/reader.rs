@@ -1,4 +1,5 @@
-//! Reads for the screen in the background, one request at a time. Lists and details are ordinary read-only commands.
+//! Reads for the screen in the background, one request at a time. Lists and details are ordinary
+//! read-only commands.
 
 use std::time::{Duration, Instant as Clock};
 
@@ -110,7 +111,8 @@ impl<'c> Background<'c> {
         }));
     }
 
-    /// Waits for the answer and says how long it took. Dropping this future doesn't lose the request.
+    /// Waits for the answer and says how long it took. Dropping this future doesn't lose the
+    /// request.
     pub async fn answer(&mut self) -> (Answer, Duration) {
         let Some(busy) = &mut self.busy else {
             return std::future::pending().await;

@@ -24,7 +24,8 @@ use crate::ui::{Console, Screen};
 
 /// How often the screen is drawn without any event, to keep the age of the data current.
 const TICK: Duration = Duration::from_millis(250);
-/// The details are read once the selection has rested this long, so that scrolling causes no queries.
+/// The details are read once the selection has rested this long, so that scrolling causes no
+/// queries.
 const DETAILS_DELAY: Duration = Duration::from_millis(150);
 /// A list is read again when its count changes, and otherwise after this time.
 const LIST_LIFETIME: Duration = Duration::from_secs(30);
@@ -71,7 +72,8 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     } = session;
     match background.into_store() {
         Some(store) => context.store = store,
-        // A dropped query would keep running on the server. Cancel it, but don't keep the user waiting for long.
+        // A dropped query would keep running on the server. Cancel it, but don't keep the user
+        // waiting for long.
         None => cancel(&progress, CANCEL_TIMEOUT, &progress.backends()).await,
     }
     unlogged
@@ -216,7 +218,8 @@ impl Session<'_, '_> {
         answered
             .into_iter()
             .for_each(|(answer, took)| self.accept(answer, took));
-        // After a cancelled command, the same key must act on the same rows, not on the one under the cursor.
+        // After a cancelled command, the same key must act on the same rows, not on the one under
+        // the cursor.
         if matches!(exit, Some(0 | 3)) {
             self.board.page_mut().clear_marks();
         }

@@ -72,7 +72,8 @@ fn streams(numbers: &[u128]) -> Vec<Row> {
     )
 }
 
-/// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an operation.
+/// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an
+/// operation.
 fn board() -> Board {
     let vitals = Vitals {
         now: now(),
@@ -190,7 +191,8 @@ fn each_key_builds_the_command_for_its_rows() {
 #[test]
 fn every_offered_command_parses_and_has_no_override() {
     let mut board = board();
-    let allowed = "--table --status --signature --verdict --older-than --expect --saga --apply --ack --until --reason --";
+    let allowed = "--table --status --signature --verdict --older-than --expect --saga --apply \
+                   --ack --until --reason --";
     for _ in 0..board.first.lines().len() {
         for (key, _) in board.chosen().offers().collect::<Vec<_>>() {
             let action = match board.press(KeyCode::Char(key).into()) {

@@ -37,7 +37,8 @@ fn decides(case: &Case<'_>, verdict: Verdict, rule: &str) {
 
 fn status(status: u16) -> String {
     format!(
-        "System.Net.Http.HttpRequestException: Response status code does not indicate success: {status}."
+        "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+         {status}."
     )
 }
 
@@ -59,7 +60,8 @@ fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
         (400, 4, None, Verdict::Compensate, "rejected"),
         (400, 5, None, Verdict::Quarantine, "repeated"),
         (400, 6, None, Verdict::Quarantine, "repeated"),
-        // A transient error is retried until its deadline. The cap of eight attempts only changes which rule decides.
+        // A transient error is retried until its deadline. The cap of eight attempts only changes
+        // which rule decides.
         (503, 1, None, Verdict::Retry, "transient"),
         (503, 7, Some(later), Verdict::Retry, "transient"),
         (503, 8, Some(later), Verdict::Retry, "out-of-attempts"),
@@ -182,7 +184,8 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
         ),
         (
             case(
-                "Shop.SaveException: no\n ---> System.Net.Sockets.SocketException (111): Connection refused\n   at A.B()",
+                "Shop.SaveException: no\n ---> System.Net.Sockets.SocketException (111): \
+                 Connection refused\n   at A.B()",
                 2,
             ),
             Verdict::Retry,
@@ -214,7 +217,8 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
         ),
         (
             case(
-                "Npgsql.PostgresException (0x80004005): 53100: could not extend file: No space left",
+                "Npgsql.PostgresException (0x80004005): 53100: could not extend file: No space \
+                 left",
                 2,
             ),
             Verdict::Retry,
@@ -239,7 +243,8 @@ fn reasons_and_exceptions_are_judged_where_there_is_no_status() {
 #[test]
 fn a_duplicate_is_never_poison() {
     for error in [
-        "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique constraint",
+        "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
+         constraint",
         "Shop.DuplicateMessageException: seen before",
     ] {
         for attempts in [1, 5, 100] {
@@ -605,7 +610,8 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
         ("boom\n   at Shop.Status(500) in /src/A.cs:line 404", None),
         // The innermost exception with a status wins.
         (
-            "Shop.A: status 500\n ---> Shop.BException: status code 404\n   at A.B()\n   --- End of inner exception stack trace ---",
+            "Shop.A: status 500\n ---> Shop.BException: status code 404\n   at A.B()\n   --- End \
+             of inner exception stack trace ---",
             Some(404),
         ),
         (
@@ -631,7 +637,8 @@ fn verdict_names_parse_and_rule_names_are_unique() {
 
 proptest! {
     #[test]
-    fn any_text_is_judged(text in "((\n| |   at |---> |status |HTTP |[45][0-9]{2}|é|\\(|23505: |Npgsql.PostgresException|: ){0,20})", number: i32, attempts: i32, before in 0_i64..100) {
+    fn any_text_is_judged(text in "((\n| |   at |---> |status |HTTP |[45][0-9]{2}|é|\\(|23505: \
+                                   |Npgsql.PostgresException|: ){0,20})", number: i32, attempts: i32, before in 0_i64..100) {
         let case = Case { reason: Some(FailureReason::from_i32(number)), before, dead: true, ..case(&text, attempts) };
         let judge = Judge::default();
         prop_assert!(judge.judge(&case).is_some());

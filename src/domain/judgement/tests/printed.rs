@@ -1,5 +1,5 @@
-//! Errors as .NET, its clients and its brokers print them, each with the verdict that an operator would expect. The
-//! verdicts are model-labelled, and are not independent of the rules.
+//! Errors as .NET, its clients and its brokers print them, each with the verdict that an operator
+//! would expect. The verdicts are model-labelled, and are not independent of the rules.
 
 use super::*;
 
@@ -8,31 +8,64 @@ const PRINTED: &[(Verdict, &[&str])] = &[
         Verdict::Retry,
         &[
             "System.TimeoutException: The operation has timed out.",
-            "System.Threading.Tasks.TaskCanceledException: The request was canceled due to the configured HttpClient.Timeout of 100 seconds elapsing.\n ---> System.TimeoutException: A task was canceled.\n   at System.Net.Http.HttpClient.HandleFailure()",
-            "System.Net.Http.HttpRequestException: Connection refused (payments.internal:443)\n ---> System.Net.Sockets.SocketException (111): Connection refused\n   at System.Net.Sockets.Socket.ConnectAsync()",
-            "System.Net.Http.HttpRequestException: Name or service not known (payments.internal:443)",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 503 (Service Unavailable).",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 502 (Bad Gateway).",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 429 (Too Many Requests).",
+            "System.Threading.Tasks.TaskCanceledException: The request was canceled due to the \
+             configured HttpClient.Timeout of 100 seconds elapsing.\n ---> \
+             System.TimeoutException: A task was canceled.\n   at \
+             System.Net.Http.HttpClient.HandleFailure()",
+            "System.Net.Http.HttpRequestException: Connection refused (payments.internal:443)\n \
+             ---> System.Net.Sockets.SocketException (111): Connection refused\n   at \
+             System.Net.Sockets.Socket.ConnectAsync()",
+            "System.Net.Http.HttpRequestException: Name or service not known \
+             (payments.internal:443)",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             503 (Service Unavailable).",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             502 (Bad Gateway).",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             429 (Too Many Requests).",
             "System.Net.Http.HttpIOException: The response ended prematurely. (ResponseEnded)",
-            "upstream connect error or disconnect/reset before headers. reset reason: connection failure",
+            "upstream connect error or disconnect/reset before headers. reset reason: connection \
+             failure",
             "Error 503 Backend fetch failed",
-            "Npgsql.NpgsqlException (0x80004005): Exception while reading from stream\n ---> System.TimeoutException: Timeout during reading attempt",
-            "Npgsql.NpgsqlException (0x80004005): The connection pool has been exhausted, either raise 'Max Pool Size' (currently 100) or 'Timeout' (currently 15 seconds) in your connection string.",
-            "Npgsql.PostgresException (0x80004005): 40P01: deadlock detected\n\nDETAIL: Process 412 waits for ShareLock on transaction 7781; blocked by process 404.",
-            "Npgsql.PostgresException (0x80004005): 57P01: terminating connection due to administrator command",
+            "Npgsql.NpgsqlException (0x80004005): Exception while reading from stream\n ---> \
+             System.TimeoutException: Timeout during reading attempt",
+            "Npgsql.NpgsqlException (0x80004005): The connection pool has been exhausted, either \
+             raise 'Max Pool Size' (currently 100) or 'Timeout' (currently 15 seconds) in your \
+             connection string.",
+            "Npgsql.PostgresException (0x80004005): 40P01: deadlock detected\n\n\
+             DETAIL: Process 412 waits for ShareLock on transaction 7781; blocked by process 404.",
+            "Npgsql.PostgresException (0x80004005): 57P01: terminating connection due to \
+             administrator command",
             "Npgsql.PostgresException (0x80004005): 53300: sorry, too many clients already",
-            "Npgsql.PostgresException (0x80004005): 57014: canceling statement due to statement timeout",
-            "Npgsql.PostgresException (0x80004005): 25006: cannot execute INSERT in a read-only transaction",
-            "Microsoft.EntityFrameworkCore.DbUpdateException: An error occurred while saving the entity changes. See the inner exception for details.\n ---> Npgsql.PostgresException (0x80004005): 40001: could not serialize access due to concurrent update\n   at Npgsql.Internal.NpgsqlConnector.ReadMessageLong()",
-            "Microsoft.Data.SqlClient.SqlException (0x80131904): Execution Timeout Expired.  The timeout period elapsed prior to completion of the operation or the server is not responding.",
-            "RabbitMQ.Client.Exceptions.BrokerUnreachableException: None of the specified endpoints were reachable",
-            "RabbitMQ.Client.Exceptions.AlreadyClosedException: Already closed: The AMQP operation was interrupted: AMQP close-reason, initiated by Peer, code=320, text='CONNECTION_FORCED - broker forced connection closure with reason 'shutdown'', classId=0, methodId=0",
-            "Azure.Messaging.ServiceBus.ServiceBusException: The operation did not complete within the allocated time 00:01:00 for object orders. (ServiceTimeout). For troubleshooting information, see https://aka.ms/azsdk/net/servicebus/exceptions/troubleshoot.",
-            "Azure.Messaging.ServiceBus.ServiceBusException: The request was terminated because the namespace shop is being throttled. Error code : 50009. (ServiceBusy)",
-            "Azure.Messaging.ServiceBus.ServiceBusException: The lock supplied is invalid. Either the lock expired, or the message has already been removed from the queue. (MessageLockLost)",
-            "StackExchange.Redis.RedisTimeoutException: Timeout performing GET (5000ms), next: GET cart:4711, inst: 0, qu: 0, qs: 12",
-            "Polly.CircuitBreaker.BrokenCircuitException: The circuit is now open and is not allowing calls.",
+            "Npgsql.PostgresException (0x80004005): 57014: canceling statement due to statement \
+             timeout",
+            "Npgsql.PostgresException (0x80004005): 25006: cannot execute INSERT in a read-only \
+             transaction",
+            "Microsoft.EntityFrameworkCore.DbUpdateException: An error occurred while saving the \
+             entity changes. See the inner exception for details.\n ---> Npgsql.PostgresException \
+             (0x80004005): 40001: could not serialize access due to concurrent update\n   at \
+             Npgsql.Internal.NpgsqlConnector.ReadMessageLong()",
+            "Microsoft.Data.SqlClient.SqlException (0x80131904): Execution Timeout Expired.  The \
+             timeout period elapsed prior to completion of the operation or the server is not \
+             responding.",
+            "RabbitMQ.Client.Exceptions.BrokerUnreachableException: None of the specified \
+             endpoints were reachable",
+            "RabbitMQ.Client.Exceptions.AlreadyClosedException: Already closed: The AMQP operation \
+             was interrupted: AMQP close-reason, initiated by Peer, code=320, \
+             text='CONNECTION_FORCED - broker forced connection closure with reason 'shutdown'', \
+             classId=0, methodId=0",
+            "Azure.Messaging.ServiceBus.ServiceBusException: The operation did not complete within \
+             the allocated time 00:01:00 for object orders. (ServiceTimeout). For troubleshooting \
+             information, see https://aka.ms/azsdk/net/servicebus/exceptions/troubleshoot.",
+            "Azure.Messaging.ServiceBus.ServiceBusException: The request was terminated because \
+             the namespace shop is being throttled. Error code : 50009. (ServiceBusy)",
+            "Azure.Messaging.ServiceBus.ServiceBusException: The lock supplied is invalid. Either \
+             the lock expired, or the message has already been removed from the queue. \
+             (MessageLockLost)",
+            "StackExchange.Redis.RedisTimeoutException: Timeout performing GET (5000ms), next: GET \
+             cart:4711, inst: 0, qu: 0, qs: 12",
+            "Polly.CircuitBreaker.BrokenCircuitException: The circuit is now open and is not \
+             allowing calls.",
             "Grpc.Core.RpcException: Status(StatusCode=\"DeadlineExceeded\", Detail=\"\")",
         ],
     ),
@@ -43,40 +76,63 @@ const PRINTED: &[(Verdict, &[&str])] = &[
             "Shop.Payments.PaymentException: 402 card declined: insufficient_funds",
             "Stripe.StripeException: Your card was declined.",
             "Stripe.StripeException: Your card has insufficient funds.",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 409 (Conflict).",
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 404 (Not Found).",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             409 (Conflict).",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             404 (Not Found).",
         ],
     ),
     (
         Verdict::Quarantine,
         &[
-            "System.Text.Json.JsonException: The JSON value could not be converted to Shop.Money. Path: $.total | LineNumber: 0 | BytePositionInLine: 412.",
-            "Newtonsoft.Json.JsonReaderException: Unexpected character encountered while parsing value: <. Path '', line 0, position 0.",
-            "FluentValidation.ValidationException: Validation failed: \n -- Quantity: 'Quantity' must be greater than '0'. Severity: Error",
+            "System.Text.Json.JsonException: The JSON value could not be converted to Shop.Money. \
+             Path: $.total | LineNumber: 0 | BytePositionInLine: 412.",
+            "Newtonsoft.Json.JsonReaderException: Unexpected character encountered while parsing \
+             value: <. Path '', line 0, position 0.",
+            "FluentValidation.ValidationException: Validation failed: \n -- Quantity: 'Quantity' \
+             must be greater than '0'. Severity: Error",
             "System.FormatException: The input string '12,5' was not in a correct format.",
-            "Npgsql.PostgresException (0x80004005): 22001: value too long for type character varying(50)",
-            "Npgsql.PostgresException (0x80004005): 23502: null value in column \"customer_id\" of relation \"orders\" violates not-null constraint",
-            "Azure.Messaging.ServiceBus.ServiceBusException: The message (id:42, size:1104233 bytes) is larger than is currently allowed (262144 bytes). (MessageSizeExceeded)",
-            "System.NullReferenceException: Object reference not set to an instance of an object.\n   at Shop.Shipping.LabelPrinter.Print(Parcel parcel)",
+            "Npgsql.PostgresException (0x80004005): 22001: value too long for type character \
+             varying(50)",
+            "Npgsql.PostgresException (0x80004005): 23502: null value in column \"customer_id\" of \
+             relation \"orders\" violates not-null constraint",
+            "Azure.Messaging.ServiceBus.ServiceBusException: The message (id:42, size:1104233 \
+             bytes) is larger than is currently allowed (262144 bytes). (MessageSizeExceeded)",
+            "System.NullReferenceException: Object reference not set to an instance of an \
+             object.\n   at Shop.Shipping.LabelPrinter.Print(Parcel parcel)",
         ],
     ),
     (
         Verdict::Probe,
         &[
-            "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique constraint \"orders_pkey\"",
+            "Npgsql.PostgresException (0x80004005): 23505: duplicate key value violates unique \
+             constraint \"orders_pkey\"",
         ],
     ),
     (
         Verdict::Page,
         &[
-            "System.Net.Http.HttpRequestException: Response status code does not indicate success: 401 (Unauthorized).",
-            "System.Net.Http.HttpRequestException: The SSL connection could not be established, see inner exception.\n ---> System.Security.Authentication.AuthenticationException: The remote certificate is invalid because of errors in the certificate chain: NotTimeValid",
-            "Npgsql.PostgresException (0x80004005): 28P01: password authentication failed for user \"orders\"",
+            "System.Net.Http.HttpRequestException: Response status code does not indicate success: \
+             401 (Unauthorized).",
+            "System.Net.Http.HttpRequestException: The SSL connection could not be established, \
+             see inner exception.\n ---> System.Security.Authentication.AuthenticationException: \
+             The remote certificate is invalid because of errors in the certificate chain: \
+             NotTimeValid",
+            "Npgsql.PostgresException (0x80004005): 28P01: password authentication failed for user \
+             \"orders\"",
             "Npgsql.PostgresException (0x80004005): 42P01: relation \"invoices\" does not exist",
-            "RabbitMQ.Client.Exceptions.OperationInterruptedException: The AMQP operation was interrupted: AMQP close-reason, initiated by Peer, code=404, text='NOT_FOUND - no exchange 'shop.orders' in vhost '/'', classId=60, methodId=40",
-            "RabbitMQ.Client.Exceptions.OperationInterruptedException: The AMQP operation was interrupted: AMQP close-reason, initiated by Peer, code=403, text='ACCESS_REFUSED - access to queue 'orders' in vhost '/' refused for user 'shop'', classId=60, methodId=20",
-            "Azure.Messaging.ServiceBus.ServiceBusException: The messaging entity 'sb://shop.servicebus.windows.net/orders' could not be found. (MessagingEntityNotFound)",
-            "System.IO.FileNotFoundException: Could not load file or assembly 'Shop.Contracts, Version=2.0.0.0'. The system cannot find the file specified.",
+            "RabbitMQ.Client.Exceptions.OperationInterruptedException: The AMQP operation was \
+             interrupted: AMQP close-reason, initiated by Peer, code=404, text='NOT_FOUND - no \
+             exchange 'shop.orders' in vhost '/'', classId=60, methodId=40",
+            "RabbitMQ.Client.Exceptions.OperationInterruptedException: The AMQP operation was \
+             interrupted: AMQP close-reason, initiated by Peer, code=403, text='ACCESS_REFUSED - \
+             access to queue 'orders' in vhost '/' refused for user 'shop'', classId=60, \
+             methodId=20",
+            "Azure.Messaging.ServiceBus.ServiceBusException: The messaging entity \
+             'sb://shop.servicebus.windows.net/orders' could not be found. \
+             (MessagingEntityNotFound)",
+            "System.IO.FileNotFoundException: Could not load file or assembly 'Shop.Contracts, \
+             Version=2.0.0.0'. The system cannot find the file specified.",
         ],
     ),
 ];

@@ -1,6 +1,7 @@
 //! Saga repairs: their keys, when they are allowed, and how their results are judged.
 //!
-//! Age alone never justifies a repair. The participants' answers decide, and a missing answer decides nothing.
+//! Age alone never justifies a repair. The participants' answers decide, and a missing answer
+//! decides nothing.
 
 use std::fmt;
 use std::time::Duration;
@@ -134,7 +135,8 @@ pub struct RecordedRepair {
     pub invariant: String,
     pub repair: Repair,
     pub state: State,
-    /// Whether part of the effect may already exist, from a command that started or from an earlier try.
+    /// Whether part of the effect may already exist, from a command that started or from an earlier
+    /// try.
     pub outside: bool,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
@@ -167,7 +169,8 @@ pub enum Next {
 impl RecordedRepair {
     /// Whether the repair was interrupted before it had any effect.
     ///
-    /// A statement commits together with the state `Made`, and a command only starts after `outside` is recorded.
+    /// A statement commits together with the state `Made`, and a command only starts after
+    /// `outside` is recorded.
     pub const fn is_cut_off(&self) -> bool {
         matches!(self.state, State::Started) && !self.outside
     }
@@ -215,7 +218,8 @@ pub enum Proposal {
 pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left to undo";
 
 impl Definition {
-    /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they cannot collide.
+    /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they
+    /// cannot collide.
     pub fn own_invariant(&self, what: &str) -> String {
         format!("{}:{what}", self.name)
     }
@@ -228,7 +232,8 @@ impl Definition {
         }
     }
 
-    /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not known to be overdue.
+    /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not
+    /// known to be overdue.
     pub fn overdue(&self, saga: &Saga, now: Instant) -> Option<Instant> {
         let judgement = self.judge(saga, now)?;
         let age = judgement
@@ -239,8 +244,8 @@ impl Definition {
             .filter(|since| since.saturating_add(self.settle) < now)
     }
 
-    /// Proposes what the policy asks for, given these answers. `overdue` means that the saga is past its deadline and
-    /// the settle time.
+    /// Proposes what the policy asks for, given these answers. `overdue` means that the saga is
+    /// past its deadline and the settle time.
     pub fn propose(
         &self,
         policy: RepairPolicy,
@@ -304,7 +309,8 @@ impl Definition {
     }
 }
 
-/// The first answer that does not prove a durable, unique effect. Missing effects come before doubtful ones.
+/// The first answer that does not prove a durable, unique effect. Missing effects come before
+/// doubtful ones.
 pub fn unproved(replies: &[ParticipantAnswer]) -> Option<&Answer> {
     let answers = || replies.iter().map(|reply| &reply.answer);
     let doubtful = |answer: &&Answer| **answer != Answer::Durable { unique: true };
@@ -359,8 +365,8 @@ pub fn judge(
     let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
     let undone = names(good);
     let mut remains = names(bad);
-    // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other
-    // way.
+    // Whatever the participants say, the repair is not done while the saga itself still runs, or
+    // has ended the other way.
     let contrary = match repair {
         Repair::Compensate => Standing::Succeeded,
         Repair::Complete => Standing::Failed,
@@ -387,7 +393,8 @@ pub fn judge(
     };
     let (state, why) = match effect {
         Effect::Failed(why) => (failed, why.clone()),
-        // A late repair has only failed if something is known to be wrong. A missing answer proves nothing.
+        // A late repair has only failed if something is known to be wrong. A missing answer proves
+        // nothing.
         _ if late && known => (failed, "it did not take effect in time".to_owned()),
         Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
         Effect::Unknown(why) => (State::Unknown, why.clone()),

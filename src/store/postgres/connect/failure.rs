@@ -1,7 +1,7 @@
 //! Why a connection could not be opened, in words for the user.
 //!
-//! Knows sqlx's errors and the server's SQLSTATEs. The server's texts name users, databases and hosts, but
-//! never hold a password.
+//! Knows sqlx's errors and the server's SQLSTATEs. The server's texts name users, databases and
+//! hosts, but never hold a password.
 
 use std::io::ErrorKind;
 use std::net::IpAddr;
@@ -14,8 +14,8 @@ use crate::domain::printed::quote;
 use crate::error::{Error, ExitStatus};
 use crate::settings::{ConnectTarget, Host, Origin, Server, Sourced, SslMode, WantedServer};
 
-/// Whether other servers would fail in the same way, because the login or the settings are at fault. This is not the
-/// case for a server that is starting or shutting down.
+/// Whether other servers would fail in the same way, because the login or the settings are at
+/// fault. This is not the case for a server that is starting or shutting down.
 pub(super) fn is_final(cause: &SqlxError) -> bool {
     match cause {
         SqlxError::Database(error) => error.code().as_deref() != Some("57P03"),
@@ -96,7 +96,8 @@ fn unavailable(target: &ConnectTarget, what: &str) -> Error {
     )
 }
 
-/// Exit code 8, a message that names the target, the server's or system's own words as cause, and a hint.
+/// Exit code 8, a message that names the target, the server's or system's own words as cause, and a
+/// hint.
 pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
     let explained = match &cause {
         SqlxError::Database(error) => match error.try_downcast_ref::<PgDatabaseError>() {
@@ -108,7 +109,8 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
         // The cause names a character of the password.
         SqlxError::Configuration(error) if error.to_string().contains("saslprep") => {
             return Error::config(format!(
-                "cannot connect to {target}: the password contains a character that is not allowed for login"
+                "cannot connect to {target}: the password contains a character that is not allowed \
+                 for login"
             ))
             .hint("check that the password was copied correctly, or change it with ALTER ROLE");
         }
@@ -124,7 +126,8 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
             "the server is not PostgreSQL, or it requires an unsupported authentication method",
         )
         .hint(
-            "check the port; supported methods are password (SCRAM, MD5, cleartext), certificate, peer and trust",
+            "check the port; supported methods are password (SCRAM, MD5, cleartext), certificate, \
+             peer and trust",
         ),
         _ => explanation("the connection failed"),
     };
@@ -164,17 +167,19 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
     let user = &target.user;
     match sqlstate {
         "28P01" => wrong_password(target),
-        // One code for a missing role, a wrong peer and pg_hba.conf; only the words (of an English server)
-        // differ.
-        _ if message.contains("pg_hba.conf") => explanation(
-            "the server's pg_hba.conf does not allow this login",
-        )
-        .hint(match (target.effective_sslmode(), &target.server.host.value) {
-            (SslMode::Disable, Host::Tcp(_)) => {
-                "try sslmode=require, or ask a DBA to add an entry for this user, database and address"
-            }
-            _ => "ask a DBA to add an entry for this user, database and address",
-        }),
+        // One code for a missing role, a wrong peer and pg_hba.conf; only the words (of an English
+        // server) differ.
+        _ if message.contains("pg_hba.conf") => {
+            explanation("the server's pg_hba.conf does not allow this login").hint(
+                match (target.effective_sslmode(), &target.server.host.value) {
+                    (SslMode::Disable, Host::Tcp(_)) => {
+                        "try sslmode=require, or ask a DBA to add an entry for this user, database \
+                         and address"
+                    }
+                    _ => "ask a DBA to add an entry for this user, database and address",
+                },
+            )
+        }
         "28000" if message.contains("client certificate") => {
             explanation("the server requires a client certificate")
                 .hint("set sslcert and sslkey to the certificate and its private key")
@@ -186,36 +191,50 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         .hint("run as that user, or connect over TCP with a password"),
         "28000" => explanation(format!("user {} is not allowed to log in", user.value))
             .hint(format!("check the user, which came from {}", user.origin)),
-        "3D000" => explanation(format!("database {} does not exist", target.database.value))
-            .hint(format!("check the database, which came from {}", target.database.origin)),
+        "3D000" => {
+            explanation(format!("database {} does not exist", target.database.value)).hint(format!(
+                "check the database, which came from {}",
+                target.database.origin
+            ))
+        }
         "53300" => explanation("the server has no free connections")
             .hint("try again, close idle sessions, or connect through the pooler"),
         "57P03" if message.contains("shutting down") => {
             explanation("the server is shutting down").hint("try again when it is back")
         }
-        "57P03" => explanation("the server is starting up or recovering").hint("try again in a few seconds"),
-        "57P01" | "57P02" => explanation("the server ended the session").hint("try again when it is back"),
+        "57P03" => explanation("the server is starting up or recovering")
+            .hint("try again in a few seconds"),
+        "57P01" | "57P02" => {
+            explanation("the server ended the session").hint("try again when it is back")
+        }
         "42501" => explanation(format!(
             "user {} is not allowed to connect to database {}",
             user.value, target.database.value
         ))
         .hint("ask for GRANT CONNECT ON DATABASE"),
-        "55000" => {
-            explanation("the database does not accept connections").hint("check that it is not a template")
-        }
+        "55000" => explanation("the database does not accept connections")
+            .hint("check that it is not a template"),
         // PgBouncer uses this code for all of its refusals.
         "08P01" if message.contains("no such database") => {
-            explanation("the pooler does not recognize the database")
-                .hint(format!("check the database, which came from {}", target.database.origin))
+            explanation("the pooler does not recognize the database").hint(format!(
+                "check the database, which came from {}",
+                target.database.origin
+            ))
         }
-        "08P01" if message.contains("no such user") || message.contains("password authentication failed") => {
+        "08P01"
+            if message.contains("no such user")
+                || message.contains("password authentication failed") =>
+        {
             wrong_password(target)
         }
-        "08P01" if message.contains("startup parameter") => {
-            explanation("the pooler rejected a session setting")
-                .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly")
-        }
-        "08P01" if message.contains("too many connections") || message.contains("no more connections") => {
+        "08P01" if message.contains("startup parameter") => explanation(
+            "the pooler rejected a session setting",
+        )
+        .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly"),
+        "08P01"
+            if message.contains("too many connections")
+                || message.contains("no more connections") =>
+        {
             explanation("the pooler has no free connections")
                 .hint("try again, or connect to the server directly")
         }
@@ -301,15 +320,15 @@ fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explana
     };
     explained
         .hint(format!(
-            "create a new certificate in the server's data directory: `openssl req -x509 -key server.key \
-         -days 3650 -subj {} -addext {} -addext basicConstraints=critical,CA:FALSE -out server.crt`, and \
-         `psql -c 'SELECT pg_reload_conf()'`",
+            "create a new certificate in the server's data directory: `openssl req -x509 -key \
+             server.key -days 3650 -subj {} -addext {} -addext basicConstraints=critical,CA:FALSE \
+             -out server.crt`, and `psql -c 'SELECT pg_reload_conf()'`",
             quote(&format!("/CN={name}")),
             quote(&format!("subjectAltName={kind}:{name}")),
         ))
         .hint(
-            "to sign it with your own CA, add `-CA root.crt -CAkey root.key`; otherwise use server.crt as \
-     sslrootcert",
+            "to sign it with your own CA, add `-CA root.crt -CAkey root.key`; otherwise use \
+             server.crt as sslrootcert",
         )
 }
 
@@ -331,8 +350,8 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         let explained =
             explanation("the server has an X.509 version 1 certificate, which is not supported");
         return better_certificate(target, explained).hint(format!(
-            "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and connect to \
-             localhost, port 6543, with sslmode=disable"
+            "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and \
+             connect to localhost, port 6543, with sslmode=disable"
         ));
     }
     if message.contains("CaUsedAsEndEntity") {
@@ -350,7 +369,10 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
             "the server's certificate is not valid for {}",
             target.server.host.value
         ))
-        .hint("use the host name from the certificate; if it resolves to another address, also set hostaddr");
+        .hint(
+            "use the host name from the certificate; if it resolves to another address, also set \
+             hostaddr",
+        );
         return better_certificate(target, explained);
     }
     if message.contains("xpired") || message.contains("NotValidYet") {

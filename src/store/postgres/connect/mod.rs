@@ -1,6 +1,7 @@
 //! Connects to the first suitable server of a target.
 //!
-//! The only query sent from here asks for the server's role. Each kind of failure gets its own message and hint.
+//! The only query sent from here asks for the server's role. Each kind of failure gets its own
+//! message and hint.
 
 mod failure;
 
@@ -16,7 +17,8 @@ use crate::error::{Error, Result};
 use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServer};
 
 queries! {
-    // Whether the server is a standby and whether it is read-only, for choosing among several servers.
+    // Whether the server is a standby and whether it is read-only, for choosing among several
+    // servers.
     STANDING = ["
         SELECT pg_catalog.pg_is_in_recovery() AS standby,
                pg_catalog.current_setting('transaction_read_only')::boolean AS read_only"];
@@ -25,13 +27,14 @@ queries! {
 /// The name of our sessions in `pg_stat_activity`.
 pub const APPLICATION_NAME: &str = "whizbang-cli";
 
-/// The first server of the target in sqlx's terms. A host that has no address yet is looked up by sqlx.
+/// The first server of the target in sqlx's terms. A host that has no address yet is looked up by
+/// sqlx.
 ///
-/// sqlx fills its options from the process's `PG*` variables and has no other constructor. Every field is
-/// overridden here, so that only the target counts, with exceptions that sqlx does not let one unset:
-/// the settings of `PGOPTIONS` are added (the same ones, where the target comes from
-/// [`crate::settings::Env::from_process`]), `PGSSLCERT` with `PGSSLKEY` stay where the target has no
-/// client certificate, and `PGHOSTADDR` where it has no address, which [`open`] always gives.
+/// sqlx fills its options from the process's `PG*` variables and has no other constructor. Every
+/// field is overridden here, so that only the target counts, with exceptions that sqlx does not let
+/// one unset: the settings of `PGOPTIONS` are added (the same ones, where the target comes from
+/// [`crate::settings::Env::from_process`]), `PGSSLCERT` with `PGSSLKEY` stay where the target has
+/// no client certificate, and `PGHOSTADDR` where it has no address, which [`open`] always gives.
 pub fn options(target: &ConnectTarget) -> PgConnectOptions {
     let server = &target.server;
     let options = PgConnectOptions::new_without_pgpass()
@@ -95,14 +98,15 @@ fn ssl_mode(mode: SslMode) -> PgSslMode {
 #[derive(Debug)]
 pub struct Opened {
     pub connection: PgConnection,
-    /// The target narrowed to this server and address, so that further connections reach the same server.
+    /// The target narrowed to this server and address, so that further connections reach the same
+    /// server.
     pub target: ConnectTarget,
 }
 
 /// Connects and logs in to the first suitable server, waiting at most `limit` for each address.
 ///
-/// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files are unusable.
-/// Messages never contain a password.
+/// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files
+/// are unusable. Messages never contain a password.
 pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();

@@ -16,8 +16,8 @@ use crate::store::service::dead_letters::ERROR_TEXT;
 queries! {
     CANARY_CANDIDATES = [sql!("record/bulk/canary_candidates.sql")], needs: ["wh_dead_letters"];
 
-    // Moves members to the front by giving them negative ordinals, below any that were moved there earlier.
-    // $1 operation  $2 ordinals
+    // Moves members to the front by giving them negative ordinals, below any that were moved there
+    // earlier. $1 operation  $2 ordinals
     TO_FRONT = ["
         UPDATE whizbang_operator.members AS m
         SET ordinal = chosen.place - cardinality($2::int[]) - 1
@@ -25,8 +25,8 @@ queries! {
         FROM unnest($2::int[]) WITH ORDINALITY AS chosen (ordinal, place)
         WHERE m.operation_id = $1 AND m.ordinal = chosen.ordinal"];
 
-    // The progress of a canary: its remaining members, its done items, whether later members were started, and the lowest
-    // item ordinal, below which a further canary goes.
+    // The progress of a canary: its remaining members, its done items, whether later members were
+    // started, and the lowest item ordinal, below which a further canary goes.
     // $1 operation  $2 the canary is below this ordinal
     CANARY = ["
         SELECT (SELECT count(*) FROM whizbang_operator.members AS m WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
@@ -68,8 +68,8 @@ pub struct Canary {
     pub first: i32,
 }
 
-/// Moves up to `count` members to the front, and returns how many it moved. Each is the first of its stream, and
-/// together they cover as many error signatures as possible.
+/// Moves up to `count` members to the front, and returns how many it moved. Each is the first of
+/// its stream, and together they cover as many error signatures as possible.
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
@@ -103,7 +103,8 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     Ok(found)
 }
 
-/// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the previous canary.
+/// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the
+/// previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
     tx.row(
         "read the canary",
@@ -113,7 +114,8 @@ pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<
 }
 
 impl Store {
-    /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is already planned.
+    /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is
+    /// already planned.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
         let chosen = self
             .transact(request, Mode::Apply, async |tx| {

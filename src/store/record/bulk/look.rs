@@ -25,8 +25,8 @@ queries! {
     COUNT = ["
         SELECT count(*) AS members, count(DISTINCT m.stream_id) AS streams FROM whizbang_operator.members AS m WHERE m.operation_id = $1"];
 
-    // Like members_dead_letters.sql, for one work table. Every row has its error, because tables may be interleaved.
-    // $18 operation  $19 length of the error text
+    // Like members_dead_letters.sql, for one work table. Every row has its error, because tables
+    // may be interleaved. $18 operation  $19 length of the error text
     MEMBERS_WORK_ROWS = on_work_rows("
         SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
                CASE WHEN octet_length(p.error) > $19 THEN left(p.error, $19) ELSE p.error END AS error_text
@@ -116,14 +116,16 @@ struct MemberRow {
     at: Option<Instant>,
     #[sqlx(default)]
     hash: Option<i64>,
-    /// This is `None` for a dead letter if one of the previous [`RECENT_ERRORS`] members has the same text.
+    /// This is `None` for a dead letter if one of the previous [`RECENT_ERRORS`] members has the
+    /// same text.
     error_text: Option<String>,
 }
 
 /// How many hashes of error texts each row is compared with.
 const RECENT_ERRORS: usize = 4;
 
-/// Summarises the stored members in one pass. `members` tells whether they are work rows or dead letters.
+/// Summarises the stored members in one pass. `members` tells whether they are work rows or dead
+/// letters.
 pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSummary> {
     let look = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
@@ -184,8 +186,8 @@ struct MemberGroup {
     span: Span,
 }
 
-/// A read-only version of [`seen`] that counts what would be selected. Returns `None` if the members can only be
-/// counted after they are stored.
+/// A read-only version of [`seen`] that counts what would be selected. Returns `None` if the
+/// members can only be counted after they are stored.
 pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
     let all_of = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
     let (letters, sweep, finished) = match members {
@@ -221,8 +223,8 @@ async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
         .collect())
 }
 
-/// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the ordinal to continue
-/// from.
+/// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the
+/// ordinal to continue from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
     let page = statement(PAGE)
         .bind(tx.operation_id())

@@ -52,7 +52,8 @@ impl Members {
 
     /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
     ///
-    /// Messages that already came back are left out, unless `again` is set or the filter has `--status`.
+    /// Messages that already came back are left out, unless `again` is set or the filter has
+    /// `--status`.
     #[must_use]
     pub fn one_per_message(mut self, again: bool) -> Self {
         if let Self::DeadLetters(letters) = &mut self {

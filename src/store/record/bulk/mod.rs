@@ -1,8 +1,8 @@
-//! Bulk operations. One statement selects and stores the members, which are then processed in chunks. Each chunk has
-//! its own transaction and audit record.
+//! Bulk operations. One statement selects and stores the members, which are then processed in
+//! chunks. Each chunk has its own transaction and audit record.
 //!
-//! The remaining members are the remaining work. A claim is only a row lock, so another process can resume immediately
-//! after kill -9 or a lost connection.
+//! The remaining members are the remaining work. A claim is only a row lock, so another process can
+//! resume immediately after kill -9 or a lost connection.
 
 mod canary;
 mod look;
@@ -45,8 +45,8 @@ queries! {
     pub(in crate::store) STOP = ["
         SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text))"];
 
-    // Stores a batch of ids as members, in the given order. They are resolved when their turn comes. Negative ordinals
-    // stage them for order_ids_to_promote.sql.
+    // Stores a batch of ids as members, in the given order. They are resolved when their turn
+    // comes. Negative ordinals stage them for order_ids_to_promote.sql.
     // $1 operation  $2 ids  $3 ordinal of the first
     CHOOSE_IDS = ["
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id)
@@ -61,9 +61,10 @@ queries! {
     CHOOSE_QUARANTINED = [sql!("record/bulk/choose_quarantined.sql")];
     CHOOSE_TAILS = [sql!("record/bulk/choose_tails.sql")];
 
-    // Stores an operation's done items as the members of its undo. They are in reverse order, so that a stream does not run
-    // until its head is restored. An ordinal n becomes -1 - n, which shows which item was undone (record/undo/items.sql).
-    // $1 operation  $2 the operation to undo  $3 whether its items are named by their message rather than their dead letter
+    // Stores an operation's done items as the members of its undo. They are in reverse order, so
+    // that a stream does not run until its head is restored. An ordinal n becomes -1 - n, which
+    // shows which item was undone (record/undo/items.sql). $1 operation  $2 the operation to undo
+    // $3 whether its items are named by their message rather than their dead letter
     CHOOSE_DONE = ["
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, stream_id)
         SELECT $1, -1 - i.ordinal, CASE WHEN $3 THEN i.message_id ELSE i.dead_letter_id END, i.source_table, i.stream_id
@@ -73,8 +74,8 @@ queries! {
     CHOOSE_DEAD_LETTERS = [PASSING, MATCHING, sql!("record/bulk/choose_dead_letters.sql")], needs: ["wh_dead_letters"];
     CHOOSE_SWEPT = [PASSING, sql!("record/bulk/choose_swept.sql")], needs: ["wh_dead_letters"];
 
-    // Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's minimum age also applies
-    // to the recovery.
+    // Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's
+    // minimum age also applies to the recovery.
     // $20 operation
     CHOOSE_FINISHED = [PASSING, "
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
@@ -117,17 +118,18 @@ queries! {
         WHERE m.operation_id = $1
         RETURNING m.ordinal, m.id, CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table"];
 
-    // Finishes planning an operation. Our schema counts the members, computes the plan's digest and decides whether it
-    // needs approval.
+    // Finishes planning an operation. Our schema counts the members, computes the plan's digest and
+    // decides whether it needs approval.
     // $1 operation  $2 parameters
     PLAN = ["
         UPDATE whizbang_operator.operations AS o SET state = 'planned', parameters = $2
         WHERE o.operation_id = $1
         RETURNING o.matched AS members, o.plan_digest AS digest, o.state = 'awaiting-approval' AS awaits"];
 
-    // Starts a chunk by taking the operation's lock in shared mode, before any other lock. Ending the operation then waits
-    // for running chunks, and new chunks wait for the end. The two-key form avoids the service's one-key locks. Parallel
-    // scans are disabled so that a chunk takes no extra CPUs from the service.
+    // Starts a chunk by taking the operation's lock in shared mode, before any other lock. Ending
+    // the operation then waits for running chunks, and new chunks wait for the end. The two-key
+    // form avoids the service's one-key locks. Parallel scans are disabled so that a chunk takes no
+    // extra CPUs from the service.
     // $1 operation
     SHARE = ["
         SELECT pg_advisory_xact_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text)),
@@ -140,8 +142,8 @@ queries! {
     CANCEL = ["
         SELECT whizbang_operator.leave_undone($1, 'cancelled', 'the operation was cancelled before it came to this')"];
 
-    // Removes a chunk's members from the remaining work. The redundant range is for the planner, which does not know how
-    // many members remain and would otherwise read them all.
+    // Removes a chunk's members from the remaining work. The redundant range is for the planner,
+    // which does not know how many members remain and would otherwise read them all.
     // $1 operation  $2 ordinals  $3 the first  $4 the last
     TAKE_OUT = ["
         DELETE FROM whizbang_operator.members AS m
@@ -202,8 +204,8 @@ pub struct Window {
 /// The result of one attempt at a chunk.
 #[derive(Clone, Debug)]
 pub struct Chunk {
-    /// The operation's totals after this chunk. `None` if no item was settled, for example because other sessions hold
-    /// the rows or are working on earlier parts of their streams.
+    /// The operation's totals after this chunk. `None` if no item was settled, for example because
+    /// other sessions hold the rows or are working on earlier parts of their streams.
     pub tally: Option<Tally>,
     /// Where the next search for members begins.
     pub next: i32,
@@ -250,7 +252,8 @@ impl Claim {
     }
 }
 
-/// The leading members that share a table. Tables are kept apart because the same id may exist in two.
+/// The leading members that share a table. Tables are kept apart because the same id may exist in
+/// two.
 fn of_one_table<T>(members: &[T], table: impl Fn(&T) -> Option<&str>) -> &[T] {
     let first = members.first().and_then(&table);
     let end = members
@@ -271,7 +274,8 @@ struct ClaimRow {
 
 /// Selects the operation's members in one snapshot, and returns their number.
 ///
-/// Members are in stream order. A promote reverses that, because removing a row lets its followers run.
+/// Members are in stream order. A promote reverses that, because removing a row lets its followers
+/// run.
 pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -> Result<u64> {
     let operation = tx.operation_id();
     let choose = match members {
@@ -304,7 +308,8 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
     tx.execute("select the items", choose).await
 }
 
-/// Like [`choose`], but returns the members instead of storing them, so it needs no write privilege.
+/// Like [`choose`], but returns the members instead of storing them, so it needs no write
+/// privilege.
 pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> Result<Vec<Claim>> {
     if let Members::Ids(ids) = members {
         return Ok(vec![Claim::named(ids)]);
@@ -323,7 +328,8 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
         .collect())
 }
 
-/// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo, the message id.
+/// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo,
+/// the message id.
 struct Match(Member);
 
 impl FromRow<'_, PgRow> for Match {
@@ -438,8 +444,8 @@ pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
 impl Store {
     /// Processes the next chunk. Returns `None` if no member is left in the window.
     ///
-    /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with conflict (6) if the
-    /// operation has ended meanwhile. Any failure rolls back the whole chunk.
+    /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with
+    /// conflict (6) if the operation has ended meanwhile. Any failure rolls back the whole chunk.
     pub async fn chunk(
         &mut self,
         request: &Request,
@@ -504,8 +510,9 @@ impl Store {
         .map_err(Error::from)
     }
 
-    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has already ended, if it
-    /// is a repair that may have taken effect, or if a chunk outlasts the lock timeout.
+    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has
+    /// already ended, if it is a repair that may have taken effect, or if a chunk outlasts the lock
+    /// timeout.
     pub async fn cancel_operation(&mut self, request: &Request, by: &Attribution) -> Result<Tally> {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {

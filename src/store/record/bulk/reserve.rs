@@ -1,5 +1,6 @@
-//! Reserves dead letters by holding them until their operation reaches them. Otherwise the service's own recovery,
-//! which loses columns, or a deploy's sweep could take them first (facts §6.1, §6.21).
+//! Reserves dead letters by holding them until their operation reaches them. Otherwise the
+//! service's own recovery, which loses columns, or a deploy's sweep could take them first
+//! (facts §6.1, §6.21).
 
 use std::collections::BTreeSet;
 
@@ -42,8 +43,8 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 }
 
 impl Store {
-    /// Reserves a planned operation's dead letters in audited batches, and returns their number. After a failure, those
-    /// already reserved stay so until the operation ends.
+    /// Reserves a planned operation's dead letters in audited batches, and returns their number.
+    /// After a failure, those already reserved stay so until the operation ends.
     pub async fn reserve(&mut self, request: &Request, by: &Attribution) -> Result<usize> {
         let mut from = i32::MIN;
         let mut held = 0;
@@ -68,8 +69,8 @@ impl Store {
         }
     }
 
-    /// Releases an operation's reservations in audited batches. Fails with conflict (6) if another session has them
-    /// locked.
+    /// Releases an operation's reservations in audited batches. Fails with conflict (6) if another
+    /// session has them locked.
     pub(super) async fn unreserve(&mut self, request: &Request, by: &Attribution) -> Result<()> {
         loop {
             let unreserve = async |tx: &mut AuditedTx<'_>| {
@@ -84,8 +85,8 @@ impl Store {
     }
 }
 
-/// Releases the claimed members before they are processed, so that they are judged and recorded in their original
-/// state.
+/// Releases the claimed members before they are processed, so that they are judged and recorded in
+/// their original state.
 pub(super) async fn give_back_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) -> Result<()> {
     if !tx.capabilities().dead_letters() {
         return Ok(());

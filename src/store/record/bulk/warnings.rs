@@ -84,7 +84,10 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
         let Count { count } = tx.row("read the delivery counts", seen).await?;
         if count > 0 {
             warnings.push((
-                format!("arrived {OFTEN} or more times, so the service may treat them as poison (--reset-observations)"),
+                format!(
+                    "arrived {OFTEN} or more times, so the service may treat them as poison \
+                     (--reset-observations)"
+                ),
                 count,
             ));
         }
@@ -97,8 +100,8 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
             let count = i64::try_from(old.len()).unwrap_or(i64::MAX);
             warnings.push((
                 format!(
-                    "live instances that record dead letters under a generation older than {newest}, so a \
-                 fix is not fully deployed"
+                    "live instances that record dead letters under a generation older than \
+                     {newest}, so a fix is not fully deployed"
                 ),
                 count,
             ));

@@ -1,6 +1,7 @@
 //! Reads and applies the migrations of our own schema and of the stand-alone Whizbang schema.
 //!
-//! A run is one transaction: the lock, the schemas, every migration, the bookkeeping and the audit record.
+//! A run is one transaction: the lock, the schemas, every migration, the bookkeeping and the audit
+//! record.
 
 mod plan;
 mod stand_alone;
@@ -44,8 +45,8 @@ queries! {
     LOCK = [sql!("record/migrate/lock.sql")];
     CREATE_SCHEMA = [sql!("record/migrate/create_schema.sql")];
 
-    // Makes the migrations and their bookkeeping go into our schema. pg_temp comes last, so that a function that keeps this
-    // path never finds a caller's temporary table first.
+    // Makes the migrations and their bookkeeping go into our schema. pg_temp comes last, so that a
+    // function that keeps this path never finds a caller's temporary table first.
     ENTER = ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
 
     // Stores the name of the stand-alone schema for create_service.sql and enter_service.sql.
@@ -118,23 +119,28 @@ impl Status {
         };
         if let Some(unknown) = first(State::Unknown) {
             return Err(Error::schema(format!(
-                "migration {} of schema whizbang_operator was applied by a newer version of whizbang",
+                "migration {} of schema whizbang_operator was applied by a newer version of \
+                 whizbang",
                 unknown.version
             ))
             .hint("upgrade whizbang"));
         }
         if let Some(changed) = first(State::Changed) {
             return Err(Error::schema(format!(
-                "migration {} of schema whizbang_operator differs from the one in this version of whizbang",
+                "migration {} of schema whizbang_operator differs from the one in this version of \
+                 whizbang",
                 changed.version
             ))
-            .hint("use the whizbang version that applied it, or find out who edited the migration"));
+            .hint(
+                "use the whizbang version that applied it, or find out who edited the migration",
+            ));
         }
         Ok(())
     }
 }
 
-/// The migrations of our schema. sqlx's session lock is off because we take a transaction lock ourselves.
+/// The migrations of our schema. sqlx's session lock is off because we take a transaction lock
+/// ourselves.
 fn operator() -> Migrator {
     let mut migrator = sqlx::migrate!("migrations/operator");
     migrator.set_locking(false);
@@ -199,8 +205,8 @@ struct Applied {
     installed_on: Instant,
 }
 
-/// Applies our pending migrations in one transaction, without an audit record. This is for databases that are not in
-/// use yet. Operators use [`Store::migrate`].
+/// Applies our pending migrations in one transaction, without an audit record. This is for
+/// databases that are not in use yet. Operators use [`Store::migrate`].
 pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     let doing = "create schema whizbang_operator";
     let mut transaction = connection
@@ -242,7 +248,8 @@ async fn lock(connection: &mut PgConnection) -> Result<()> {
     run(connection, "wait for another `migrate run`", LOCK).await
 }
 
-/// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions become savepoints.
+/// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions
+/// become savepoints.
 async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> Result<()> {
     let doing = "create schema whizbang_operator";
     if !schema_exists {
@@ -256,7 +263,8 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
         .map_err(migration_failure)
 }
 
-/// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's transaction.
+/// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's
+/// transaction.
 async fn make_whizbang(
     connection: &mut PgConnection,
     schema: &str,
@@ -288,11 +296,12 @@ fn migration_failure(error: MigrateError) -> Error {
 }
 
 impl Store {
-    /// Atomically applies and records our pending migrations and, if `with_service`, those of a stand-alone Whizbang
-    /// schema. Returns one outcome per pending migration, after that of the stand-alone schema if there is one.
+    /// Atomically applies and records our pending migrations and, if `with_service`, those of a
+    /// stand-alone Whizbang schema. Returns one outcome per pending migration, after that of the
+    /// stand-alone schema if there is one.
     ///
-    /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if another run outlasts
-    /// the lock timeout.
+    /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if
+    /// another run outlasts the lock timeout.
     pub async fn migrate(&mut self, request: &Request, with_service: bool) -> Result<Settled> {
         let limits = self.limits();
         let progress = self.progress();

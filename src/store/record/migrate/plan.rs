@@ -7,7 +7,8 @@ use crate::error::{Error, Result};
 use crate::store::postgres::names::quoted;
 use crate::store::service::whizbang_schema::{self, Shape};
 
-/// Stops the script if an instance is alive. The service may have started since the script was printed.
+/// Stops the script if an instance is alive. The service may have started since the script was
+/// printed.
 const NO_SERVICE: &str = "DO $$
 BEGIN
     IF EXISTS (SELECT FROM wh_service_instances WHERE last_heartbeat_at > now() - interval '10 minutes') THEN
@@ -16,10 +17,11 @@ BEGIN
 END $$;
 ";
 
-/// Builds a script equivalent to `migrate run`. It includes the bookkeeping, so that a later run finds nothing to do.
+/// Builds a script equivalent to `migrate run`. It includes the bookkeeping, so that a later run
+/// finds nothing to do.
 ///
-/// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the stand-alone schema is
-/// refused.
+/// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the
+/// stand-alone schema is refused.
 pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<String> {
     status.require_known()?;
     let pending: Vec<i64> = status
@@ -32,13 +34,15 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         Some((Task::Create, schema)) => Some((
             None,
             format!(
-                "-- An empty Whizbang schema.\nCREATE SCHEMA IF NOT EXISTS {schema};\nSET LOCAL search_path = {schema}, pg_temp;\n"
+                "-- An empty Whizbang schema.\nCREATE SCHEMA IF NOT EXISTS {schema};\n\
+                 SET LOCAL search_path = {schema}, pg_temp;\n"
             ),
         )),
         Some((Task::TakeOver(from), schema)) => Some((
             Some(*from),
             format!(
-                "-- Upgrade an older Whizbang schema, keeping its data.\nSET LOCAL search_path = {schema}, pg_temp;\n{NO_SERVICE}"
+                "-- Upgrade an older Whizbang schema, keeping its data.\n\
+                 SET LOCAL search_path = {schema}, pg_temp;\n{NO_SERVICE}"
             ),
         )),
         Some((Task::Refuse { why, .. }, _)) => {
@@ -82,7 +86,9 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             .collect();
         let _ = write!(
             text,
-            "\n-- Migration {} ({})\n\n{}\n\nINSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time)\nVALUES ({}, '{}', true, '\\x{checksum}', 0);\n",
+            "\n-- Migration {} ({})\n\n{}\n\n\
+             INSERT INTO _sqlx_migrations (version, description, success, checksum, \
+             execution_time)\nVALUES ({}, '{}', true, '\\x{checksum}', 0);\n",
             migration.version,
             migration.description,
             migration.sql.as_str().trim_end(),

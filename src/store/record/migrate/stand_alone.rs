@@ -1,5 +1,5 @@
-//! What `--stand-alone` does to a database: creates an empty Whizbang schema, or upgrades one that an earlier version
-//! of this program created.
+//! What `--stand-alone` does to a database: creates an empty Whizbang schema, or upgrades one that
+//! an earlier version of this program created.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -14,8 +14,8 @@ use crate::store::service::instances;
 use crate::store::service::whizbang_schema::Shape;
 
 queries! {
-    // The version mark that this program wrote when it created the schema. Returns no row if a service has migrated the
-    // schema since.
+    // The version mark that this program wrote when it created the schema. Returns no row if a
+    // service has migrated the schema since.
     MARK = ["
         SELECT v.library_version::text AS mark
         FROM wh_schema_versions AS v
@@ -98,8 +98,8 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
         Some(Shape::NEWEST) => Task::Nothing,
         Some(_) if !instances::live(tx).await?.is_empty() => refuse(
             "instances-alive",
-            "service instances are running in this schema; stop them first, because the functions they \
-             call will change",
+            "service instances are running in this schema; stop them first, because the functions \
+             they call will change",
         ),
         Some(shape) => Task::TakeOver(shape),
     })
@@ -110,7 +110,8 @@ fn refuse_foreign_tables(tables: &[String]) -> Task {
     Task::Refuse {
         code: "whizbang-tables-exist",
         why: format!(
-            "this database has Whizbang tables that whizbang did not create in this schema ({first} and {} more)",
+            "this database has Whizbang tables that whizbang did not create in this schema \
+             ({first} and {} more)",
             tables.len().saturating_sub(1)
         ),
     }

@@ -1,4 +1,5 @@
-//! Requests and runners (migration 15). None of this is in the audit log, which records the operations that result.
+//! Requests and runners (migration 15). None of this is in the audit log, which records the
+//! operations that result.
 
 use std::time::Duration;
 
@@ -38,9 +39,9 @@ queries! {
     // $1 runner
     RETIRE = ["UPDATE whizbang_operator.runners AS r SET expected_until = now() WHERE r.runner_id = $1 RETURNING r.runner_id"];
 
-    // Forgets old requests and runners. The runner that calls this has just registered, so one always remains.
-    // It also replaces the earlier runs from cron, which counted as alive until their next run.
-    // $1 service
+    // Forgets old requests and runners. The runner that calls this has just registered, so one
+    // always remains. It also replaces the earlier runs from cron, which counted as alive until
+    // their next run. $1 service
     FORGET = ["
         WITH superseded AS (
             UPDATE whizbang_operator.runners AS r SET expected_until = now()
@@ -198,7 +199,8 @@ impl Store {
             == [(true,)])
     }
 
-    /// Keeps runners from starting or taking over this role's requests for an operation. Returns whether it had any.
+    /// Keeps runners from starting or taking over this role's requests for an operation. Returns
+    /// whether it had any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
         Ok(self
             .unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation))
@@ -206,7 +208,8 @@ impl Store {
             == [(true,)])
     }
 
-    /// Renews the runner's heartbeat, and claims up to `room` requests besides those that it is `running`.
+    /// Renews the runner's heartbeat, and claims up to `room` requests besides those that it is
+    /// `running`.
     pub async fn poll_requests(
         &mut self,
         runner: &Runner,

@@ -35,8 +35,8 @@ queries! {
         WHERE d.stream_id = $1 AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = $2::uuid::text"],
         needs: ["wh_dead_letters"];
 
-    // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind (facts §1.5).
-    // $1 stream  $2 projections (null: all)
+    // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind
+    // (facts §1.5). $1 stream  $2 projections (null: all)
     CURSORS = ["
         SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error, (c.status & 32) <> 0 AS rewinding
         FROM wh_perspective_cursors AS c
@@ -51,8 +51,8 @@ queries! {
         WHERE s.schedule_id = $1"],
         needs: ["wh_schedules"];
 
-    // Finds messages in the audit log by operation or by dead letter, even if the dead letter has since been deleted.
-    // $1 operation or dead letter  $2 limit
+    // Finds messages in the audit log by operation or by dead letter, even if the dead letter has
+    // since been deleted. $1 operation or dead letter  $2 limit
     MESSAGES_OF = ["
         SELECT i.message_id AS id
         FROM whizbang_operator.items AS i
@@ -61,7 +61,8 @@ queries! {
         LIMIT $2"];
 }
 
-/// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the service.
+/// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the
+/// service.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
@@ -107,7 +108,8 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     } else {
         work(tx, &mut trace, &[message_id]).await?;
     }
-    // Operations on dead letters and the event of a projection have other ids, so they need another query.
+    // Operations on dead letters and the event of a projection have other ids, so they need another
+    // query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
         other_tables::answered(tx, &mut trace, &seen, &changed).await?;
     } else {
@@ -270,7 +272,8 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     Ok(())
 }
 
-/// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield nothing.
+/// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield
+/// nothing.
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
@@ -285,7 +288,8 @@ pub struct FoundBody {
     pub stored: StoredBody,
 }
 
-/// The body of a message from the first place that has it: its work row, the event store, its newest dead letter.
+/// The body of a message from the first place that has it: its work row, the event store, its
+/// newest dead letter.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
     if let Some(stored) = bodies::of_work_rows(tx, trace.message_id)
         .await?

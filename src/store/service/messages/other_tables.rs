@@ -1,4 +1,5 @@
-//! Finds traces of a message outside the work tables and dead letters, in whichever tables the schema has.
+//! Finds traces of a message outside the work tables and dead letters, in whichever tables the
+//! schema has.
 
 use sqlx::FromRow;
 use sqlx::postgres::PgRow;
@@ -33,7 +34,8 @@ queries! {
 
 const DOING: &str = "look for the message";
 
-/// The row type shared by all queries of this module. The meaning of the fields depends on `source`.
+/// The row type shared by all queries of this module. The meaning of the fields depends on
+/// `source`.
 #[derive(FromRow)]
 struct TraceRow {
     source: String,
@@ -53,7 +55,8 @@ struct TraceRow {
     words: Option<Vec<Option<String>>>,
 }
 
-/// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any others.
+/// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any
+/// others.
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
     let of = |table, sql| {
         statement(if tx.capabilities().table(table) {
@@ -94,8 +97,8 @@ pub(super) async fn answered(
     Ok(())
 }
 
-/// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and its dead letters.
-/// `id` is the id that was looked up.
+/// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and
+/// its dead letters. `id` is the id that was looked up.
 pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
     let ids = vec![
         trace.event_id().unwrap_or(trace.message_id),
@@ -131,8 +134,8 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     trace.runs.sort_by_key(|run| run.run_id);
 }
 
-/// Adds our operations on these messages and on the trace's dead letters, if this role may read them. The first id is
-/// the event's and is skipped.
+/// Adds our operations on these messages and on the trace's dead letters, if this role may read
+/// them. The first id is the event's and is skipped.
 pub(super) async fn of_messages(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,

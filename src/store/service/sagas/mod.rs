@@ -1,5 +1,5 @@
-//! Reads sagas with the configured queries. A failing query aborts the transaction, so give each call its own or use
-//! the `_apart` functions.
+//! Reads sagas with the configured queries. A failing query aborts the transaction, so give each
+//! call its own or use the `_apart` functions.
 
 pub mod library;
 pub mod messages;
@@ -23,38 +23,42 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
 
 queries! {
-    // Finds the type of saga_id without reading any rows. The configured query replaces the placeholder subquery.
+    // Finds the type of saga_id without reading any rows. The configured query replaces the
+    // placeholder subquery.
     ID_TYPE = ["
         SELECT pg_typeof((SELECT q.saga_id FROM (SELECT NULL AS saga_id) AS q LIMIT 0))::text AS name"];
 
-    // Selects the rows whose UUID saga_id is in the JSON array $1. The configured query replaces the placeholder subquery.
+    // Selects the rows whose UUID saga_id is in the JSON array $1. The configured query replaces
+    // the placeholder subquery.
     AMONG_UUIDS = ["
         SELECT q.*
           FROM (SELECT NULL::uuid AS saga_id) AS q
          WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb))::uuid[])"];
 
-    // Selects the rows whose integer saga_id is in the JSON array $1. The configured query replaces the placeholder
-    // subquery.
+    // Selects the rows whose integer saga_id is in the JSON array $1. The configured query replaces
+    // the placeholder subquery.
     AMONG_NUMBERS = ["
         SELECT q.*
           FROM (SELECT NULL::bigint AS saga_id) AS q
          WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb))::bigint[])"];
 
-    // Selects the rows whose text saga_id is in the JSON array $1. The configured query replaces the placeholder subquery.
+    // Selects the rows whose text saga_id is in the JSON array $1. The configured query replaces
+    // the placeholder subquery.
     AMONG_TEXTS = ["
         SELECT q.*
           FROM (SELECT NULL::text AS saga_id) AS q
          WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
 
-    // Selects the rows whose saga_id, of any type, is in the JSON array $1. The configured query replaces the placeholder
-    // subquery.
+    // Selects the rows whose saga_id, of any type, is in the JSON array $1. The configured query
+    // replaces the placeholder subquery.
     AMONG_OTHERS = ["
         SELECT q.*
           FROM (SELECT NULL AS saga_id) AS q
          WHERE to_jsonb(q) ->> 'saga_id' = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
 }
 
-/// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a configuration error.
+/// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a
+/// configuration error.
 pub async fn each(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -135,7 +139,8 @@ async fn apart<T>(
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
     let doing = "read the sagas";
-    // The savepoint is always rolled back, so the query can neither change anything nor abort our transaction.
+    // The savepoint is always rolled back, so the query can neither change anything nor abort our
+    // transaction.
     tx.control(
         doing,
         "SAVEPOINT within; SET LOCAL transaction_read_only = on",
@@ -151,8 +156,8 @@ async fn apart<T>(
     }
 }
 
-/// Reads a saga's steps in query order, or returns `None` if no steps query is configured. A row without a step name is
-/// a configuration error.
+/// Reads a saga's steps in query order, or returns `None` if no steps query is configured. A row
+/// without a step name is a configuration error.
 pub async fn steps(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -186,8 +191,9 @@ pub async fn steps(
 /// A limit that no real saga reaches.
 const MOST_STEPS: i64 = 10_000;
 
-/// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable` column and optionally
-/// `unique`. If the answer can be read, the whole row is also returned as JSON.
+/// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable`
+/// column and optionally `unique`. If the answer can be read, the whole row is also returned as
+/// JSON.
 pub async fn ask(
     tx: &mut ReadTx<'_>,
     probe: &str,
@@ -236,7 +242,8 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
         .name)
 }
 
-/// Returns the SQL that matches ids against a column of this type, and a test for ids that are valid for the type.
+/// Returns the SQL that matches ids against a column of this type, and a test for ids that are
+/// valid for the type.
 fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
     match id_type {
         "uuid" => (AMONG_UUIDS, |id| parse_uuid(id).is_ok()),

@@ -1,4 +1,5 @@
-//! All blocked and stalled lanes of a service: the one source of `stream blocked` and of the overview.
+//! All blocked and stalled lanes of a service: the one source of `stream blocked` and of the
+//! overview.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -48,7 +49,8 @@ pub struct BlockedFilter {
     pub count_followers: bool,
     /// The timeout for each unindexed search. If set, large tables are scanned too.
     pub scan_limit: Option<Duration>,
-    /// The tables that have rows no index finds, if already known. A large table is then scanned only if it is listed.
+    /// The tables that have rows no index finds, if already known. A large table is then scanned
+    /// only if it is listed.
     pub hidden_in: Option<Vec<WorkTable>>,
 }
 
@@ -157,8 +159,8 @@ pub fn ask_large_tables() -> Statement {
     statement(LARGE_TABLES)
 }
 
-/// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that exceeds its own
-/// timeout is reported as a gap rather than an error.
+/// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that
+/// exceeds its own timeout is reported as a gap rather than an error.
 pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
@@ -185,7 +187,8 @@ pub async fn blocked(
             cut: cut(table),
         })
         .collect();
-    // Put the quick searches first in the batch, because the timeout applies to everything after it.
+    // Put the quick searches first in the batch, because the timeout applies to everything after
+    // it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches
         .iter()
         .partition(|search| search.is_thorough(&large));
@@ -255,8 +258,8 @@ pub async fn blocked(
     Ok(found)
 }
 
-/// Counts distinct streams across tables, given each table's count and first ids. The flag says that there may be more,
-/// because some ids are unknown.
+/// Counts distinct streams across tables, given each table's count and first ids. The flag says
+/// that there may be more, because some ids are unknown.
 fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
     let count = |ids: usize| i64::try_from(ids).unwrap_or(i64::MAX);
     let most = tables
@@ -448,7 +451,8 @@ fn ask_followers<'p>(
     (!heads.is_empty()).then(|| statement(sql).bind(&heads))
 }
 
-/// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or the user asked.
+/// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or
+/// the user asked.
 async fn count_followers(
     tx: &mut ReadTx<'_>,
     lanes: &mut [Blocked],

@@ -1,7 +1,7 @@
 //! Resolves ids to streams and reads the facts needed to explain a stream.
 //!
-//! Era C indexes only the scheduled outbox rows of a stream. So blocking rows are read first, by index, and scans run
-//! last under their own timeout.
+//! Era C indexes only the scheduled outbox rows of a stream. So blocking rows are read first, by
+//! index, and scans run last under their own timeout.
 
 mod blocked;
 mod occurrence;
@@ -49,8 +49,9 @@ queries! {
         FROM wh_service_instances AS i
         WHERE EXISTS (SELECT FROM wh_active_streams AS a WHERE a.assigned_instance_id = i.instance_id AND a.lease_expiry > now())"];
 
-    // Finds the earliest few waiting inbox rows with interactive priority and no stream. No instance claims them, and while
-    // one exists no non-interactive row is claimed either (facts §4). Rows being processed are excluded.
+    // Finds the earliest few waiting inbox rows with interactive priority and no stream. No
+    // instance claims them, and while one exists no non-interactive row is claimed either
+    // (facts §4). Rows being processed are excluded.
     STARVING_INBOX = ["
         SELECT s.message_id AS id
         FROM inbox_states AS s
@@ -118,8 +119,8 @@ struct FirstBatch {
     lanes: Vec<LaneRow>,
 }
 
-/// Reads the facts needed to explain a stream, given its id or that of a message, event or dead letter. A search that
-/// exceeds its own timeout is reported as a gap rather than an error.
+/// Reads the facts needed to explain a stream, given its id or that of a message, event or dead
+/// letter. A search that exceeds its own timeout is reported as a gap rather than an error.
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
     let ask_instances = |tx: &ReadTx<'_>| {
@@ -197,7 +198,8 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
 
 const LOOKING: &str = "read the stream";
 
-/// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find them.
+/// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find
+/// them.
 fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
     let known = KNOWN;
@@ -231,7 +233,8 @@ impl FirstBatch {
     }
 }
 
-/// Works out what a promotion needs. If this is the only service, any existing dead letter can supply the generation.
+/// Works out what a promotion needs. If this is the only service, any existing dead letter can
+/// supply the generation.
 async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promotion> {
     let capabilities = tx.capabilities();
     if !capabilities.dead_letters() {
@@ -273,7 +276,8 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     Ok(around)
 }
 
-/// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round trip.
+/// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round
+/// trip.
 pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     tx.foresee(
         ask_circumstances(tx)
@@ -301,7 +305,8 @@ pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
 
 const HOLDERS: &str = "read the stream owners";
 
-/// Asks which instances own streams. In a split inbox, this affects rows without a stream (facts §4).
+/// Asks which instances own streams. In a split inbox, this affects rows without a stream
+/// (facts §4).
 fn holders(tx: &ReadTx<'_>) -> Statement {
     let matters = tx.capabilities().split_inbox();
     statement(if matters { STREAM_HOLDERS } else { NOTHING })
@@ -309,7 +314,8 @@ fn holders(tx: &ReadTx<'_>) -> Statement {
 
 const STARVING: &str = "check why the inbox is not being claimed";
 
-/// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
+/// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox
+/// (facts §4).
 fn starving_rows(tx: &ReadTx<'_>) -> Statement {
     let matters = tx.capabilities().split_inbox();
     statement(if matters { STARVING_INBOX } else { NOTHING })
@@ -379,8 +385,8 @@ async fn examine_stream(
         scans.push((WorkTable::Inbox, by_stream(INBOX_LANE, stream).bind(true)));
     } else if look.known.large_inbox {
         examined.gaps.push(
-            "inbox rows without a wh_inbox_state row were not searched because no index covers them; use \
-         `--scan-limit` to scan for them"
+            "inbox rows without a wh_inbox_state row were not searched because no index covers \
+             them; use `--scan-limit` to scan for them"
                 .to_owned(),
         );
     }
@@ -397,7 +403,8 @@ async fn examine_stream(
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
-                    "searching the {table} timed out, so some of this stream's messages may be missing"
+                    "searching the {table} timed out, so some of this stream's messages may be \
+                     missing"
                 ));
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
                     let lane = Lane {

@@ -63,7 +63,8 @@ struct LaterCount {
     later: i64,
 }
 
-/// Counts the occurrences waiting behind an at-most-once occurrence. Run this last, because it may time out.
+/// Counts the occurrences waiting behind an at-most-once occurrence. Run this last, because it may
+/// time out.
 pub(super) async fn count_later(
     tx: &mut ReadTx<'_>,
     stream: Uuid,

@@ -42,8 +42,8 @@ struct DeadLetterRow {
     dead_letters: i64,
 }
 
-/// Finds the stream for the id of a stream, message, event or dead letter. This includes messages that exist only as
-/// dead letters.
+/// Finds the stream for the id of a stream, message, event or dead letter. This includes messages
+/// that exist only as dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let dead_letters = tx.capabilities().dead_letters();
     let mut resolved: Resolved = tx
@@ -75,8 +75,8 @@ impl Resolved {
         }
     }
 
-    /// Whether an indexed lookup found the id. It misses streams that have only inbox rows or never-scheduled outbox
-    /// rows; those appear only when their rows are searched.
+    /// Whether an indexed lookup found the id. It misses streams that have only inbox rows or
+    /// never-scheduled outbox rows; those appear only when their rows are searched.
     pub fn leads_somewhere(&self) -> bool {
         self.is_stream || self.source_table.is_some()
     }

@@ -20,8 +20,8 @@ queries! {
     ROWS_INBOX = [sql!("service/streams/rows_inbox.sql")];
     ROWS_PERSPECTIVE = [sql!("service/streams/rows_perspective.sql")];
 
-    // Which of these ids are in more than one work table: a command about such a row has to name its table.
-    // $1 ids
+    // Which of these ids are in more than one work table: a command about such a row has to name
+    // its table. $1 ids
     IN_SEVERAL_TABLES = ["
         SELECT asked.id
         FROM unnest($1::uuid[]) AS asked (id)
@@ -36,10 +36,11 @@ queries! {
     ];
 }
 
-/// Reads work rows with their owner, event, cursor and, if the audit log is readable, the operation that scheduled them.
+/// Reads work rows with their owner, event, cursor and, if the audit log is readable, the operation
+/// that scheduled them.
 ///
-/// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to be in it; otherwise
-/// all three are searched.
+/// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to
+/// be in it; otherwise all three are searched.
 pub async fn surrounded(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -52,7 +53,8 @@ pub async fn surrounded(
     let [rows, several, changed, held, owners] =
         tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
     let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
-    // Looking up parks is the most expensive query, and we have changed few rows, so it is usually skipped.
+    // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
+    // skipped.
     let parks = if changed.is_empty() {
         Vec::new()
     } else {

@@ -120,7 +120,8 @@ impl PositionRow {
     }
 }
 
-/// Reads the entries of `streams` after a key (inclusive if its flag is `true`), optionally only for some messages.
+/// Reads the entries of `streams` after a key (inclusive if its flag is `true`), optionally only
+/// for some messages.
 pub async fn timeline(
     tx: &mut ReadTx<'_>,
     streams: &[Uuid],
@@ -225,8 +226,8 @@ struct Match {
     stream_id: Uuid,
 }
 
-/// Finds waiting rows, projection items (by their event) and dead letters whose metadata, scope or body match the
-/// clauses. This is a scan, because documents are not indexed.
+/// Finds waiting rows, projection items (by their event) and dead letters whose metadata, scope or
+/// body match the clauses. This is a scan, because documents are not indexed.
 pub async fn matching(
     tx: &mut ReadTx<'_>,
     clauses: &[WhereClause],

@@ -18,10 +18,11 @@ struct ReleasedCount {
     released: i64,
 }
 
-/// Calls the service's function that releases every dead letter held for this error, staggered by `stagger` seconds.
+/// Calls the service's function that releases every dead letter held for this error, staggered by
+/// `stagger` seconds.
 ///
-/// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded must not change. A
-/// retry item by item would not help, because each call releases them all.
+/// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded
+/// must not change. A retry item by item would not help, because each call releases them all.
 pub async fn release(
     tx: &mut AuditedTx<'_>,
     fingerprint: &str,

@@ -1,7 +1,7 @@
 //! Compares work rows and dead letters with the record of a change.
 //!
-//! An undo uses this to detect later changes. A change uses it before committing to verify its own result, which a
-//! trigger or rule may have altered.
+//! An undo uses this to detect later changes. A change uses it before committing to verify its own
+//! result, which a trigger or rule may have altered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +60,8 @@ pub async fn dead_letters(
     compare(tx, dead_letters_sql(), operation, ordinals, Vec::new()).await
 }
 
-/// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead letters.
+/// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead
+/// letters.
 pub fn ask(
     tx: &ReadTx<'_>,
     table: Option<WorkTable>,
@@ -110,7 +111,8 @@ pub struct AssignedValues {
 
 /// Runs `change`, which returns the messages that it changed, and verifies the result.
 ///
-/// Fails (1) unless each row equals its before-image plus the assigned values, and its dead letters are unchanged.
+/// Fails (1) unless each row equals its before-image plus the assigned values, and its dead letters
+/// are unchanged.
 pub async fn change_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,

@@ -1,7 +1,7 @@
 //! Operator decisions on dead letters: hold, give up, let the service recover, and note.
 //!
-//! These call the service's own functions, which report and record nothing. We therefore verify their effect and write
-//! the disposition, actor and notes ourselves (facts §2, §3.1).
+//! These call the service's own functions, which report and record nothing. We therefore verify
+//! their effect and write the disposition, actor and notes ourselves (facts §2, §3.1).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -81,10 +81,11 @@ pub struct LetterState {
     pub state: Value,
 }
 
-/// Applies a decision to the dead letters that have not changed since they were read, and returns their new states.
+/// Applies a decision to the dead letters that have not changed since they were read, and returns
+/// their new states.
 ///
-/// The time paired with each is when the service should recover it (`None`: now). Only [`Decision::Recover`] uses it.
-/// Fails (1) if the service's function had an unexpected effect.
+/// The time paired with each is when the service should recover it (`None`: now). Only
+/// [`Decision::Recover`] uses it. Fails (1) if the service's function had an unexpected effect.
 pub async fn decide(
     tx: &mut AuditedTx<'_>,
     decision: Decision,
@@ -166,7 +167,8 @@ pub async fn note(
     change(tx, "add the note", noted).await
 }
 
-/// The statuses that the service's generation sweep skips. Versions with campaigns also skip held dead letters.
+/// The statuses that the service's generation sweep skips. Versions with campaigns also skip held
+/// dead letters.
 pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
     let held = tx
         .capabilities()
@@ -192,7 +194,8 @@ pub async fn sweepable(
     tx.ids("preview the sweep", look).await
 }
 
-/// Imitates the service's sweep for `generation` on these dead letters, and returns the new states of those it changed.
+/// Imitates the service's sweep for `generation` on these dead letters, and returns the new states
+/// of those it changed.
 pub async fn sweep(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
@@ -240,8 +243,8 @@ pub(super) async fn left(
     Ok(states.into_iter().map(left).collect())
 }
 
-/// Looks up when dead letters were due before one of our operations held them or gave them up. Other dead letters are
-/// omitted.
+/// Looks up when dead letters were due before one of our operations held them or gave them up.
+/// Other dead letters are omitted.
 pub async fn due_before_hold(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],

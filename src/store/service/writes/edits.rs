@@ -1,4 +1,5 @@
-//! Sends a dead letter's message with an edited body as a new message, by replaying a temporary dead letter.
+//! Sends a dead letter's message with an edited body as a new message, by replaying a temporary
+//! dead letter.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
@@ -65,7 +66,8 @@ pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<Strin
     Ok(found.and_then(|found| found.body))
 }
 
-/// Inserts the edited message where a replay would put `old`. The original dead letter is unchanged.
+/// Inserts the edited message where a replay would put `old`. The original dead letter is
+/// unchanged.
 pub async fn send(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -90,7 +92,8 @@ pub async fn send(
     if made.is_empty() {
         return Ok(EditOutcome::Moved);
     }
-    // Copy the other columns from the old message, because neither the new body nor the event store has them.
+    // Copy the other columns from the old message, because neither the new body nor the event store
+    // has them.
     let look = COLUMNS;
     let look = about(statement(look), std::slice::from_ref(old)).bind(restore_priority);
     let OriginalColumns {

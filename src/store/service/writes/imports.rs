@@ -22,8 +22,9 @@ queries! {
 
 /// Inserts exported dead letters, and returns what a later undo needs to know about each new one.
 ///
-/// With `hold`, unsettled ones are inserted as held, with `entry` in their notes. A dead letter is skipped if it
-/// exists, or if the broker already delivered its message. Fails (1) if a stored row differs from the export.
+/// With `hold`, unsettled ones are inserted as held, with `entry` in their notes. A dead letter is
+/// skipped if it exists, or if the broker already delivered its message. Fails (1) if a stored row
+/// differs from the export.
 pub async fn import(
     tx: &mut AuditedTx<'_>,
     lines: &[String],
@@ -37,7 +38,8 @@ pub async fn import(
     before
         .read(tx, arrivals.iter().filter_map(|one| one.collective_event))
         .await?;
-    // The insert marks an event as abandoned even if its dead letter is recovered, and nothing would clear that mark.
+    // The insert marks an event as abandoned even if its dead letter is recovered, and nothing
+    // would clear that mark.
     let mut unmarked = Progress::default();
     unmarked
         .read(

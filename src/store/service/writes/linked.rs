@@ -1,7 +1,7 @@
 //! Older dead letters that are settled when their message gets a new one.
 //!
-//! Since October 2026, a trigger changes those that are recovering or recovered to held (facts §1.9, §6.32). Code that
-//! inserts a dead letter must preserve or record them.
+//! Since October 2026, a trigger changes those that are recovering or recovered to held
+//! (facts §1.9, §6.32). Code that inserts a dead letter must preserve or record them.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -26,7 +26,8 @@ struct Image {
     image: Json<Value>,
 }
 
-/// Images of the dead letters that new ones for these messages would settle. Empty if the service has no such trigger.
+/// Images of the dead letters that new ones for these messages would settle. Empty if the service
+/// has no such trigger.
 pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
@@ -38,7 +39,8 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
-/// Restores the images from [`look`], except where somebody has made a decision since. Returns the changed ids.
+/// Restores the images from [`look`], except where somebody has made a decision since. Returns the
+/// changed ids.
 pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<Uuid>> {
     if images.is_empty() {
         return Ok(Vec::new());

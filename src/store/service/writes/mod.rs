@@ -1,5 +1,5 @@
-//! Every statement that changes the service's tables, and the checks around them. These functions take ids and values,
-//! and make no decisions.
+//! Every statement that changes the service's tables, and the checks around them. These functions
+//! take ids and values, and make no decisions.
 
 pub mod campaigns;
 pub mod compared;

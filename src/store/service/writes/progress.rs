@@ -1,7 +1,8 @@
 //! Preserves the progress of collective events (facts §1.16).
 //!
-//! The service's triggers mark an event's progress rows as abandoned when its dead letter is inserted, and delete the
-//! abandoned rows along with it. Without them the event is applied again from the first row.
+//! The service's triggers mark an event's progress rows as abandoned when its dead letter is
+//! inserted, and delete the abandoned rows along with it. Without them the event is applied again
+//! from the first row.
 
 use std::collections::BTreeMap;
 
@@ -107,8 +108,9 @@ impl Progress {
             .is_some_and(|rows| rows.iter().any(is_partial))
     }
 
-    /// Undoes the marks of an event's dead letter. `saved` has the rows from before it was inserted, unless an older
-    /// version made the record. Only the marks are taken from them, because the event may have made progress since.
+    /// Undoes the marks of an event's dead letter. `saved` has the rows from before it was
+    /// inserted, unless an older version made the record. Only the marks are taken from them,
+    /// because the event may have made progress since.
     pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
         let Some(rows) = self.0.get_mut(&event) else {
             return;

@@ -1,5 +1,5 @@
-//! Moves work rows to the dead letters with the service's own function. Finds their generation, and ensures that each
-//! keeps its row's error exactly once (facts §3.1).
+//! Moves work rows to the dead letters with the service's own function. Finds their generation, and
+//! ensures that each keeps its row's error exactly once (facts §3.1).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,8 @@ use crate::store::service::fragments::PROMOTED;
 use crate::store::service::instances;
 
 queries! {
-    // Like GENERATION for a shared table (era B), using only dead letters moved by this service's instances.
+    // Like GENERATION for a shared table (era B), using only dead letters moved by this service's
+    // instances.
     GENERATION_OF_OWN = ["
         SELECT d.generation FROM wh_dead_letters AS d
         WHERE d.dead_lettered_by IN (SELECT i.instance_id FROM wh_service_instances AS i)
@@ -25,15 +26,17 @@ queries! {
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
-    // The generation of the newest dead letter that names a build. The primary key finds it, because only the event
-    // store's refusals have random ids, and their generation is not a build (facts §1.9, §1.17).
+    // The generation of the newest dead letter that names a build. The primary key finds it,
+    // because only the event store's refusals have random ids, and their generation is not a build
+    // (facts §1.9, §1.17).
     GENERATION = ["
         SELECT d.generation FROM wh_dead_letters AS d
         WHERE d.generation <> 'whizbang/event-store-copy'
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
-    // The application that last migrated the schema (facts §0). Used if no dead letter supplies a generation.
+    // The application that last migrated the schema (facts §0). Used if no dead letter supplies a
+    // generation.
     GENERATION_OF_SCHEMA = ["
         SELECT v.application_version::text AS generation FROM wh_schema_versions AS v
         WHERE v.application_version IS NOT NULL ORDER BY v.id DESC LIMIT 1"],
@@ -55,10 +58,10 @@ queries! {
         FROM unnest($1::uuid[]) AS asked (id)
         WHERE NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = asked.id)"];
 
-    // Moves work rows to the dead letters with the service's function. A row's error is passed only where the function does
-    // not add it by itself, because it would otherwise be stored twice (facts §3.1 and §6.28).
-    // $1 ids  $2 their new dead letter ids  $3 failure reasons  $4 generation  $5 source table  $6 its name in `work`
-    // $7 pass the row's error
+    // Moves work rows to the dead letters with the service's function. A row's error is passed only
+    // where the function does not add it by itself, because it would otherwise be stored twice
+    // (facts §3.1 and §6.28). $1 ids  $2 their new dead letter ids  $3 failure reasons  $4
+    // generation  $5 source table  $6 its name in `work` $7 pass the row's error
     MOVE = ["
         SELECT m.id, move_to_dead_letters(
             m.dead_letter_id, $5, m.id, m.reason,
@@ -92,7 +95,8 @@ struct Generation {
     generation: String,
 }
 
-/// The generation of the service's newest dead letter, or else the application that last migrated the schema.
+/// The generation of the service's newest dead letter, or else the application that last migrated
+/// the schema.
 pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let several = capabilities.services.len() > 1;
@@ -147,8 +151,8 @@ struct Moved {
     moved: Option<Uuid>,
 }
 
-/// Calls the service's function for each row. Returns the reason for each row that did not move as expected. Those rows
-/// are unchanged.
+/// Calls the service's function for each row. Returns the reason for each row that did not move as
+/// expected. Those rows are unchanged.
 pub async fn move_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -203,8 +207,9 @@ async fn attempt(
 
 fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
-    // The function never adds the error of an outbox row. For the other tables it began to at about the time this column
-    // was added (facts §0: 118 to 121). If that guess is wrong, `correct_texts` corrects the result.
+    // The function never adds the error of an outbox row. For the other tables it began to at about
+    // the time this column was added (facts §0: 118 to 121). If that guess is wrong,
+    // `correct_texts` corrects the result.
     let adds_error = table != WorkTable::Outbox
         && capabilities.column("wh_message_deduplication", "observation_count");
     statement(MOVE)
@@ -217,7 +222,8 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
         .bind(!adds_error)
 }
 
-/// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
+/// Ensures that each new dead letter has its row's error exactly once, whatever the service's
+/// function stored.
 pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
     let find = statement(OTHER_TEXTS).bind(operation);
@@ -242,8 +248,8 @@ const ERROR: [&str; 3] = [
     "error_fingerprint_version",
 ];
 
-/// Fails (1) unless the rows became these dead letters as planned and the service settled the older ones, from which it
-/// would otherwise recover the messages.
+/// Fails (1) unless the rows became these dead letters as planned and the service settled the older
+/// ones, from which it would otherwise recover the messages.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     let look = statement(CAME_OUT)
         .bind(tx.operation_id())

@@ -59,8 +59,8 @@ pub struct Purged {
     progress: Option<Json<Vec<Value>>>,
 }
 
-/// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or metadata is JSON null.
-/// Returns the deleted ids. Their before-images must already be recorded.
+/// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or
+/// metadata is JSON null. Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let look = statement(PURGEABLE).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx
@@ -99,8 +99,8 @@ pub async fn purged(
         .collect())
 }
 
-/// Reinserts purged dead letters, skipping those that exist again, and returns their ids. Fails (1) if a stored row
-/// differs from the audit log.
+/// Reinserts purged dead letters, skipping those that exist again, and returns their ids. Fails (1)
+/// if a stored row differs from the audit log.
 pub async fn restore(
     tx: &mut AuditedTx<'_>,
     purge: Uuid,
@@ -127,8 +127,8 @@ pub async fn restore(
 
 /// The progress that the collective events should have after the restore.
 ///
-/// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up, the marks stay if the
-/// purge saved nothing better.
+/// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up,
+/// the marks stay if the purge saved nothing better.
 async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<Progress> {
     let known = purged
         .iter()

@@ -1,7 +1,9 @@
-//! Replays through the service's own recovery, which has preserved whole messages since October 2026 (facts §3.4, §12).
+//! Replays through the service's own recovery, which has preserved whole messages since October
+//! 2026 (facts §3.4, §12).
 //!
-//! We complete the dead letter and make it pending, call the service's function, and then position the message in its
-//! stream. The dead letter stays linked to the message, and the service settles it once the message is handled.
+//! We complete the dead letter and make it pending, call the service's function, and then position
+//! the message in its stream. The dead letter stays linked to the message, and the service settles
+//! it once the message is handled.
 
 use std::collections::BTreeMap;
 
@@ -37,8 +39,8 @@ queries! {
     STORE_INBOX = [TO_REPLAY, sql!("service/writes/replay/store_inbox.sql")],
         needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id", "function store_inbox_messages"];
 
-    // Calls the service's recovery for each dead letter. It accepts only pending ones (see make_pending.sql).
-    // $1 dead letters  $2 number of partitions
+    // Calls the service's recovery for each dead letter. It accepts only pending ones (see
+    // make_pending.sql). $1 dead letters  $2 number of partitions
     RECOVER = ["
         SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered FROM unnest($1::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
@@ -52,8 +54,8 @@ queries! {
     CAME_OUT_LINKED_PERSPECTIVE = [sql!("service/writes/replay/came_out_linked_perspective.sql")],
         needs: ["wh_perspective_events.recovered_from_dead_letter_id", "wh_dead_letters"];
 
-    // Images of dead letters without their envelope and metadata. Used for those that a replay gives up, and for the state
-    // after a recovery.
+    // Images of dead letters without their envelope and metadata. Used for those that a replay
+    // gives up, and for the state after a recovery.
     // $1 dead letters
     pub(in crate::store) SUPERSEDED = ["
         SELECT d.dead_letter_id AS id, to_jsonb(d) - 'envelope' - 'metadata' AS image
@@ -74,7 +76,8 @@ struct StreamPartition {
     hash: i32,
 }
 
-/// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
+/// Infers the service's partition count from its current streams. Fails with schema (7) if they do
+/// not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(PARTITIONS);
     let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", look).await?;
@@ -92,8 +95,8 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     })
 }
 
-/// Has the service put messages back into `table`, then positions them. Fails (1) if it declines one or the result
-/// differs from the plan.
+/// Has the service put messages back into `table`, then positions them. Fails (1) if it declines
+/// one or the result differs from the plan.
 pub async fn recover(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -102,8 +105,8 @@ pub async fn recover(
 ) -> Result<()> {
     let letters: Vec<Uuid> = replays.iter().map(|one| one.dead_letter_id).collect();
     if table == WorkTable::Outbox {
-        // The message keeps its own priority. The `false` ("restore the priority") only affects rows that we insert
-        // ourselves.
+        // The message keeps its own priority. The `false` ("restore the priority") only affects
+        // rows that we insert ourselves.
         about(statement(COMPLETED), replays)
             .bind(false)
             .update(
@@ -164,11 +167,12 @@ pub async fn recover(
         .await
 }
 
-/// Makes dead letters due so that the running service recovers them, since only it knows an inbox message's handler and
-/// whether it is an event. Their recovery attempts are reset, because with none left they would be held immediately.
+/// Makes dead letters due so that the running service recovers them, since only it knows an inbox
+/// message's handler and whether it is an event. Their recovery attempts are reset, because with
+/// none left they would be held immediately.
 ///
-/// Each dead letter comes with the stream of its message. It is stored too, because the service takes the stream from
-/// the dead letter, and an import from a broker may lack it.
+/// Each dead letter comes with the stream of its message. It is stored too, because the service
+/// takes the stream from the dead letter, and an import from a broker may lack it.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
     tx.execute(

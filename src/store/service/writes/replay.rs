@@ -1,5 +1,5 @@
-//! Replays dead letters with one INSERT .. SELECT per work table, and marks them as the service's own recovery would.
-//! Bodies never leave the database.
+//! Replays dead letters with one INSERT .. SELECT per work table, and marks them as the service's
+//! own recovery would. Bodies never leave the database.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -98,8 +98,8 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
         .map(drop)
 }
 
-/// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters that other sessions
-/// hold, and returns the locked ones.
+/// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters
+/// that other sessions hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let lock = statement(LOCK)
         .bind(ids.to_vec())
@@ -110,8 +110,8 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
     Ok(locked.into_iter().map(|row| row.id).collect())
 }
 
-/// Inserts messages into `table` and returns their ids, skipping those that exist. Fails (1) if a row differs from the
-/// plan.
+/// Inserts messages into `table` and returns their ids, skipping those that exist. Fails (1) if a
+/// row differs from the plan.
 pub async fn put_back(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -189,7 +189,8 @@ pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Sta
         )
 }
 
-/// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up recovered.
+/// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up
+/// recovered.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
     let settled = statement(SETTLED)
         .bind(dead_letters.to_vec())
@@ -214,8 +215,8 @@ pub(super) struct Image {
     pub image: Json<Value>,
 }
 
-/// Gives up dead letters in favour of the replayed ones, with a note. Returns their before-images, without the
-/// unchanged bodies.
+/// Gives up dead letters in favour of the replayed ones, with a note. Returns their before-images,
+/// without the unchanged bodies.
 ///
 /// Failing to give one up is a bug (70), because its message would run twice.
 pub async fn supersede(
@@ -266,7 +267,8 @@ impl Observed {
     }
 }
 
-/// Resets the observation counts of inbox messages, or increments them if the service's own recovery would.
+/// Resets the observation counts of inbox messages, or increments them if the service's own
+/// recovery would.
 pub async fn observe(
     tx: &mut AuditedTx<'_>,
     messages: &[Uuid],

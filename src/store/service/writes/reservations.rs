@@ -43,8 +43,8 @@ struct Reserved {
     notes: String,
 }
 
-/// Reserves the next `limit` members from ordinal `from`. The hold survives deploys. Skips dead letters that are
-/// locked, held indefinitely, given up, recovered or recovering.
+/// Reserves the next `limit` members from ordinal `from`. The hold survives deploys. Skips dead
+/// letters that are locked, held indefinitely, given up, recovered or recovering.
 pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,
     from: i32,
@@ -102,8 +102,8 @@ struct SavedState {
     reserved: Json<Value>,
 }
 
-/// Releases at most `limit` reservations, among `ordinals` if given. Returns the number of members whose reservation
-/// was cleared, and the number of dead letters released.
+/// Releases at most `limit` reservations, among `ordinals` if given. Returns the number of members
+/// whose reservation was cleared, and the number of dead letters released.
 pub(in crate::store) async fn give_back(
     tx: &mut AuditedTx<'_>,
     ordinals: Option<&[i32]>,

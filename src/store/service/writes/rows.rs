@@ -1,5 +1,5 @@
-//! Generic update, insert and delete for the service's tables, by key and column name. The caller must hold the locks
-//! and have checked the rows.
+//! Generic update, insert and delete for the service's tables, by key and column name. The caller
+//! must hold the locks and have checked the rows.
 
 use std::collections::BTreeSet;
 
@@ -24,8 +24,8 @@ queries! {
         SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($1) ORDER BY {order} FOR UPDATE {held}"],
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters", "wh_message_deduplication"];
 
-    // Deletes rows and returns their keys. An inbox row's state row is deleted with it (facts §1.3).
-    // $1 keys
+    // Deletes rows and returns their keys. An inbox row's state row is deleted with it
+    // (facts §1.3). $1 keys
     REMOVE = ["DELETE FROM {table} AS w WHERE w.{key} = ANY ($1) RETURNING w.{key} AS id"],
         tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"];
 
@@ -96,7 +96,8 @@ pub(super) fn is_split(schema: &Capabilities, table: &str) -> bool {
 }
 
 impl Statement {
-    /// Runs a query that ends in [`UPDATE`] on `columns`, ignoring any that `table` lacks. Returns the updated keys.
+    /// Runs a query that ends in [`UPDATE`] on `columns`, ignoring any that `table` lacks. Returns
+    /// the updated keys.
     pub(super) async fn update(
         self,
         tx: &mut AuditedTx<'_>,
@@ -113,8 +114,8 @@ impl Statement {
         tx.ids(doing, update).await
     }
 
-    /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the keys of the updated
-    /// rows, which excludes inbox rows without a state row.
+    /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the
+    /// keys of the updated rows, which excludes inbox rows without a state row.
     pub(super) async fn update_work(
         self,
         tx: &mut AuditedTx<'_>,
@@ -130,8 +131,8 @@ impl Statement {
         self.update(tx, doing, table, columns).await
     }
 
-    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `writes` selects. Skips rows that
-    /// exist, and returns the inserted keys.
+    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `writes`
+    /// selects. Skips rows that exist, and returns the inserted keys.
     pub(super) async fn insert(
         self,
         tx: &mut AuditedTx<'_>,
@@ -180,8 +181,8 @@ impl Columns {
     }
 }
 
-/// Locks rows in the common lock order, and returns their keys. With `wait` it waits up to the lock timeout. Otherwise
-/// it skips rows that others hold.
+/// Locks rows in the common lock order, and returns their keys. With `wait` it waits up to the lock
+/// timeout. Otherwise it skips rows that others hold.
 pub(in crate::store) async fn lock(
     tx: &mut AuditedTx<'_>,
     doing: &str,

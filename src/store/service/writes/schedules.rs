@@ -59,7 +59,8 @@ pub async fn release(
         .await
 }
 
-/// Gives inbox rows a new received_at, from which the service counts the days until it deletes them (facts §6.11).
+/// Gives inbox rows a new received_at, from which the service counts the days until it deletes them
+/// (facts §6.11).
 pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -> Result<()> {
     let given = rows::named(
         ids.iter()

@@ -1,4 +1,5 @@
-//! Counts the rows that the transaction has written to each table, including those that triggers wrote.
+//! Counts the rows that the transaction has written to each table, including those that triggers
+//! wrote.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,8 @@ queries! {
     TABLE_WRITES = [sql!("service/writes/table_writes.sql")];
 }
 
-/// The tables that our changes are known to write. An undo restores them, or warns about what it can't restore.
+/// The tables that our changes are known to write. An undo restores them, or warns about what it
+/// can't restore.
 const EXPECTED: [&str; 14] = [
     "wh_outbox",
     "wh_inbox",
@@ -31,7 +33,8 @@ const EXPECTED: [&str; 14] = [
     "wh_notify_state",
 ];
 
-/// The counts for the tables that we don't expect to be written, or `None` if the server doesn't count.
+/// The counts for the tables that we don't expect to be written, or `None` if the server doesn't
+/// count.
 ///
 /// They may include earlier transactions of the session, so only a difference has a meaning.
 pub struct TableWrites(Option<BTreeMap<String, i64>>);

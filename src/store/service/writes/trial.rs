@@ -1,5 +1,5 @@
-//! A trial run of the service's functions, for schemas with unknown objects. It moves a dummy row to the dead letters
-//! and back, checks that this works as our plans assume, and rolls back.
+//! A trial run of the service's functions, for schemas with unknown objects. It moves a dummy row
+//! to the dead letters and back, checks that this works as our plans assume, and rolls back.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
@@ -19,8 +19,8 @@ queries! {
     // $1 message id
     ROW = ["SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $1"];
 
-    // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a function, so this is
-    // a file of its own.
+    // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a
+    // function, so this is a file of its own.
     // $1 dead letter
     RECOVER_IN_STORE = ["SELECT coalesce(wh_recover_dead_letter($1, 10000), false) AS done"],
         needs: ["wh_dead_letters", "function wh_recover_dead_letter"];
@@ -47,8 +47,9 @@ queries! {
 }
 
 impl AuditedTx<'_> {
-    /// Fails if the schema has unknown objects and does not pass the trial. Call this before changing the service's
-    /// tables. Planning and approving don't, because the trial needs write privileges.
+    /// Fails if the schema has unknown objects and does not pass the trial. Call this before
+    /// changing the service's tables. Planning and approving don't, because the trial needs write
+    /// privileges.
     pub async fn require_usable_schema(&mut self) -> Result<()> {
         if self.trust.is_given() || self.capabilities().unknown.is_empty() {
             return Ok(());
@@ -57,7 +58,8 @@ impl AuditedTx<'_> {
             None => self.trust.give(),
             Some(wrong) => {
                 let message = format!(
-                    "the schema has objects that this version doesn't recognize, and a trial run failed: {wrong}"
+                    "the schema has objects that this version doesn't recognize, and a trial run \
+                     failed: {wrong}"
                 );
                 return Err(Error::schema(message)
                     .hint(format!(
@@ -113,8 +115,8 @@ struct TrialState {
     image: Option<Json<Value>>,
 }
 
-/// Moves a dummy row to the dead letters, recovers it, moves it again and rolls back. Returns the first behaviour that
-/// matches no known era (facts §10).
+/// Moves a dummy row to the dead letters, recovers it, moves it again and rolls back. Returns the
+/// first behaviour that matches no known era (facts §10).
 pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     tx.control("set a savepoint", "SAVEPOINT trial").await?;
     let found = moved_and_recovered(tx).await;

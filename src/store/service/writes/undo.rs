@@ -57,7 +57,8 @@ pub(in crate::store) async fn ordinals(
 struct TouchedRows {
     ordinal: i32,
     message_id: Uuid,
-    /// The key of the work row. It differs from `message_id` after an edit, which creates a new message.
+    /// The key of the work row. It differs from `message_id` after an edit, which creates a new
+    /// message.
     row_id: Uuid,
     dead_letter_id: Option<Uuid>,
     /// The service was asked to put the message back, so we inserted no row.
@@ -93,10 +94,11 @@ fn ordinals_of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTree
     items.iter().filter(of).map(|item| item.ordinal).collect()
 }
 
-/// Restores the schedule, lease and counters of work rows. `reset_attempts` zeroes the counters instead.
+/// Restores the schedule, lease and counters of work rows. `reset_attempts` zeroes the counters
+/// instead.
 ///
-/// `items` pairs ordinals with message ids. Returns the restored messages, and fails (1) if a row differs from the
-/// plan.
+/// `items` pairs ordinals with message ids. Returns the restored messages, and fails (1) if a row
+/// differs from the plan.
 pub async fn restore_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -154,13 +156,15 @@ struct LinkedImage {
     image: Json<Value>,
 }
 
-/// A promoted message to put back: the item's ordinal, the message, and its created_at or received_at.
+/// A promoted message to put back: the item's ordinal, the message, and its created_at or
+/// received_at.
 pub type Promoted = (i32, Uuid, Instant);
 
-/// Reinserts promoted rows, skipping those that exist, and deletes their dead letters. Returns the inserted messages.
+/// Reinserts promoted rows, skipping those that exist, and deletes their dead letters. Returns the
+/// inserted messages.
 ///
-/// Fails (1) if a row differs from the plan. A dead letter that cannot be deleted is a bug (70), and rolls back the
-/// whole change.
+/// Fails (1) if a row differs from the plan. A dead letter that cannot be deleted is a bug (70),
+/// and rolls back the whole change.
 pub async fn put_back(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -234,7 +238,8 @@ pub async fn put_back(
     Ok(inserted)
 }
 
-/// Deletes the dead letters that these items inserted, and keeps the progress of their collective events.
+/// Deletes the dead letters that these items inserted, and keeps the progress of their collective
+/// events.
 async fn remove_letters(
     tx: &mut AuditedTx<'_>,
     items: &[TouchedRows],
@@ -259,8 +264,8 @@ async fn remove_letters(
     Ok(removed)
 }
 
-/// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead letters. Returns the
-/// reverted items.
+/// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead
+/// letters. Returns the reverted items.
 ///
 /// `recreate` lists the items whose dead letters must be reinserted. A dead letter
 /// that cannot be restored is a bug (70), and rolls back the whole change.

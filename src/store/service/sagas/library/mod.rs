@@ -1,6 +1,8 @@
-//! Finds the library's own sagas among the service's read models, and reads them. It never writes to them.
+//! Finds the library's own sagas among the service's read models, and reads them. It never writes
+//! to them.
 //!
-//! Nothing in the catalog marks a table as holding sagas, so the first row of each read model is examined.
+//! Nothing in the catalog marks a table as holding sagas, so the first row of each read model is
+//! examined.
 
 use std::time::Duration;
 
@@ -93,7 +95,8 @@ pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
 
 /// Finds the tables and passes them to `work`, unless none holds sagas or is unreadable.
 ///
-/// It runs in a savepoint, which releases the locks on the read models. The inner error leaves the transaction usable.
+/// It runs in a savepoint, which releases the locks on the read models. The inner error leaves the
+/// transaction usable.
 pub async fn with_tables<T: Default>(
     tx: &mut ReadTx<'_>,
     timeout: Option<Duration>,
@@ -115,7 +118,8 @@ pub async fn with_tables<T: Default>(
     .await
 }
 
-/// Returns a definition for each name of saga, except those that are `configured`. Unreadable tables are noted.
+/// Returns a definition for each name of saga, except those that are `configured`. Unreadable
+/// tables are noted.
 pub async fn definitions(
     tx: &mut ReadTx<'_>,
     configured: &[Definition],
@@ -147,7 +151,8 @@ pub async fn definitions(
 }
 
 impl Tables {
-    /// For a saga that is known to be the library's. Fails with forbidden (9) if its tables may be unreadable.
+    /// For a saga that is known to be the library's. Fails with forbidden (9) if its tables may be
+    /// unreadable.
     pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
         let models = read_models(tx).await?;
         match Self::among(tx, models).await? {
@@ -201,7 +206,8 @@ impl Tables {
                 .extend((sagas == Some(true)).then(|| name.clone()));
             tables.items.extend((items == Some(true)).then_some(name));
         }
-        // Without the claims, an abandoned saga would seem to run. Without the items, a busy one would seem stuck.
+        // Without the claims, an abandoned saga would seem to run. Without the items, a busy one
+        // would seem stuck.
         let lacks_claims = tx.capabilities().table(CLAIMS) && !tx.capabilities().reads(CLAIMS);
         if !tables.sagas.is_empty()
             && (lacks_claims || tables.items.is_empty() && !tables.unreadable.is_empty())
@@ -251,7 +257,8 @@ impl Tables {
         .await
     }
 
-    /// The streams of a saga's items that still have messages, or only those whose messages are in trouble.
+    /// The streams of a saga's items that still have messages, or only those whose messages are in
+    /// trouble.
     pub(super) async fn streams(
         &self,
         tx: &mut ReadTx<'_>,
