@@ -168,6 +168,7 @@ impl Command {
                 context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
             commands::depth::choose(context, for_people)?;
         }
+
         match Box::pin(self.dispatch(context)).await {
             Ok(conclusion) => {
                 commands::depth::warn(context);
@@ -181,6 +182,7 @@ impl Command {
     /// Whether a part of a very large table can answer the command. This is never so for a change.
     fn may_read_a_part(&self) -> bool {
         use commands::{dlq, stream};
+
         matches!(
             self,
             Self::Overview(_)
@@ -263,12 +265,14 @@ mod tests {
                 );
                 assert_eq!(catalog::is_change(path), takes_reason, "{path}");
             }
+
             for below in command.get_subcommands() {
                 for name in std::iter::once(below.get_name()).chain(below.get_visible_aliases()) {
                     check(below, format!("{path} {name}").trim_start());
                 }
             }
         }
+
         check(&Cli::whole(), "");
     }
 }

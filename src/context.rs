@@ -120,6 +120,7 @@ impl Context<'_> {
             None,
             &with_left_out(summary.clone(), &self.store),
         )?;
+
         Ok(self.status_of_list(count))
     }
 
@@ -151,6 +152,7 @@ impl Context<'_> {
             .value
             .iter()
             .cloned();
+
         Ok(configured
             .chain(BuiltIn::ALL.into_iter().map(Invariant::from))
             .collect())
@@ -176,6 +178,7 @@ impl Context<'_> {
             Some(actor) => actor.value.trim().to_owned(),
             None => format!("{os_user}@{host}"),
         };
+
         let within = match self.env.var(PARENT_OPERATION).map(str::parse) {
             None => None,
             Some(Ok(id)) => Some(id),
@@ -185,6 +188,7 @@ impl Context<'_> {
                 )));
             }
         };
+
         Ok(Actor {
             name,
             os_user,
@@ -204,11 +208,13 @@ impl Context<'_> {
                  alive",
             );
         }
+
         if !self.store.unknown().is_empty() {
             self.console.warn(&format!(
                 "the schema has objects that this version doesn't recognize; see {doctor}"
             ));
         }
+
         if !self.store.denied().is_empty() {
             self.console.warn(&format!(
                 "some checks were skipped because this role lacks grants; see {doctor}"

@@ -233,6 +233,7 @@ impl From<anyhow::Error> for Error {
             Some(inner) => (inner.status, inner.hints.clone()),
             None => (ExitStatus::Failed, Vec::new()),
         };
+
         Self {
             status,
             message: error.to_string(),

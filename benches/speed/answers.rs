@@ -18,6 +18,7 @@ pub struct Answer {
 pub fn compare(name: &str, answer: &Answer, mut program: Command, mut psql: Command, query: &str) {
     let report = output(program.args(["-o", "json"]), "");
     let told = (answer.program)(&serde_json::from_slice(&report).unwrap());
+
     // Use standard input: with -c, psql before version 15 prints only the last result.
     let rows = output(psql.args(["-t", "--csv", "-v", "ON_ERROR_STOP=1"]), query);
     let mut reader = csv::ReaderBuilder::new()
@@ -45,6 +46,7 @@ fn output(command: &mut Command, input: &str) -> Vec<u8> {
         .unwrap()
         .write_all(input.as_bytes())
         .unwrap();
+
     let output = child.wait_with_output().unwrap();
     assert!(output.status.success(), "{command:?}");
     output.stdout
@@ -111,6 +113,7 @@ pub const HEAD: Answer = Answer {
         let counts = of(5);
         let head = of(14);
         let dead = of(1);
+
         vec![format!(
             "{} {} {} {} {} {}",
             &head[0], &counts[0], &counts[1], &counts[2], &counts[3], &dead[0]
@@ -127,6 +130,7 @@ pub const HEAD: Answer = Answer {
             .map(|name| text(&lane[name]))
             .join(" ");
         let freed = text(&promote.unwrap()["claimable"]);
+
         vec![format!(
             "{counts} {freed} {}",
             text(&report["summary"]["dead_letters"])
@@ -141,6 +145,7 @@ pub const OVERVIEW: Answer = Answer {
         let [outbox, inbox, perspective, rest @ ..] = rows else {
             panic!("a statement gave no row")
         };
+
         let mut told = vec![format!("{} {} {}", &outbox[3], &outbox[4], &outbox[5])];
         told.extend([inbox, perspective].map(|row| format!("{} {}", &row[3], &row[4])));
         let mut dead: Vec<u64> = rest
@@ -150,6 +155,7 @@ pub const OVERVIEW: Answer = Answer {
             .collect();
         dead.sort_unstable();
         told.push(format!("{dead:?}"));
+
         let worst = rest.iter().filter(|row| row.len() == 5);
         told.extend(worst.map(|row| format!("{} {}", &row[1], &row[3])));
         told
@@ -159,6 +165,7 @@ pub const OVERVIEW: Answer = Answer {
         let tables = overview["tables"].as_array().unwrap();
         let mut told = fields(&Value::from(&tables[..1]), &["parked", "failed", "poison"]);
         told.extend(fields(&Value::from(&tables[1..]), &["failed", "poison"]));
+
         let counts = overview["dead_letters"].as_array().unwrap().iter();
         let mut dead: Vec<u64> = counts
             .map(|row| row["count"].as_u64().unwrap())
@@ -170,6 +177,7 @@ pub const OVERVIEW: Answer = Answer {
             &overview["worst_streams"],
             &["stream_id", "followers"],
         ));
+
         told
     },
 };
@@ -209,6 +217,7 @@ fn fields(rows: &Value, names: &[&str]) -> Vec<String> {
             .collect::<Vec<_>>()
             .join(" ")
     };
+
     rows.as_array().unwrap().iter().map(row).collect()
 }
 

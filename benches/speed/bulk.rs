@@ -117,6 +117,7 @@ pub fn run() {
         "{:<4} {:<34} {:>9} {:>9} {:>7} {:>7}",
         "era", "against", "whizbang", "other", "ratio", "target"
     );
+
     let wanted = std::env::var("WHIZBANG_BENCH_ERA");
     let era = match wanted.as_deref() {
         Err(_) | Ok("e") => "e",
@@ -124,6 +125,7 @@ pub fn run() {
         Ok("d") => "d",
         Ok(other) => panic!("WHIZBANG_BENCH_ERA is {other}, which is none of c, d and e"),
     };
+
     let era = Era {
         bench: &bench,
         era,
@@ -134,6 +136,7 @@ pub fn run() {
     era.replay();
     era.plan();
     era.worker();
+
     println!("\ntook {:.0} s", begun.elapsed().as_secs_f64());
 }
 
@@ -166,9 +169,11 @@ impl Era<'_> {
             "--reason",
             "bench",
         ]);
+
         if self.era == "e" {
             command.args(["--table", "outbox", "--table", "perspective"]);
         }
+
         command.args(mode);
         command
     }
@@ -203,6 +208,7 @@ impl Era<'_> {
             ratio <= target
         };
         let era = self.era;
+
         println!(
             "{era:<4} {against:<34} {program:>9.2} {other:>9.2} {ratio:>7.2} {target:>7.1} {}",
             verdict(good)
@@ -219,11 +225,13 @@ impl Era<'_> {
         } else {
             STATEMENT
         };
+
         for _ in 0..runs(RUNS) {
             let database = self.fresh();
             let before = self.back(&database);
             programs
                 .push(time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap());
+
             let back = self.back(&database);
             let mut undo = self.bench.whizbang(&self.bench.url(&database));
             undos.push(time(undo.args(["undo", "--reason", "bench", "--yes"])).unwrap());
@@ -232,6 +240,7 @@ impl Era<'_> {
                 self.back(&database),
                 "the undo (right) left something"
             );
+
             let database = self.fresh();
             statements.push(time(&mut self.psql(&database, statement)).unwrap());
             assert_eq!(
@@ -240,6 +249,7 @@ impl Era<'_> {
                 "the program (left) and the statement put back differently many"
             );
         }
+
         let database = self.fresh();
         let looped = self.looped(&database, LOOP, |file| {
             let mut psql = self.bench.psql(&self.bench.url(&database));
@@ -259,6 +269,7 @@ impl Era<'_> {
             shell.env("PGOPTIONS", Bench::pgoptions());
             shell
         });
+
         let program = median(programs);
         self.line(
             "its undo: share of its speed",
@@ -267,6 +278,7 @@ impl Era<'_> {
             UNDO_TARGET,
             true,
         );
+
         self.line(
             "a loop of psql, one a letter",
             program,
@@ -274,6 +286,7 @@ impl Era<'_> {
             LOOP_TARGET,
             true,
         );
+
         self.line("a loop in one psql", program, looped, LOOP_TARGET, true);
         self.line(
             "one bare statement over all",
@@ -309,6 +322,7 @@ impl Era<'_> {
         );
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), self.bench.query(database, &sql)).unwrap();
+
         time(&mut command(file.path())).unwrap() * self.letters / part
     }
 
@@ -331,6 +345,7 @@ impl Era<'_> {
             programs.push(whole.saturating_sub(JUDGING));
             inserts.push(time(&mut self.psql(&database, KEYS)).unwrap());
         }
+
         self.line(
             "a plan: INSERT of its keys",
             median(programs),
@@ -350,6 +365,7 @@ impl Era<'_> {
             &database,
             &MORE_ROWS.replace(":copies", &copies.to_string()),
         );
+
         let script = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(script.path(), format!("{FIRST}{}", ROUND.repeat(40_000))).unwrap();
         let rounds = tempfile::NamedTempFile::new().unwrap();
@@ -357,13 +373,16 @@ impl Era<'_> {
         psql.arg("-f")
             .arg(script.path())
             .stdout(rounds.reopen().unwrap());
+
         let mut worker = psql.spawn().unwrap();
         std::thread::sleep(UNWRITTEN);
         let begun = now();
         std::thread::sleep(ALONE);
+
         let replay = now();
         let count = self.count();
         time(&mut self.whizbang(&database, &["--yes", "--expect", &count])).unwrap();
+
         let replayed = now();
         std::thread::sleep(ALONE);
         let end = now();
@@ -380,6 +399,7 @@ impl Era<'_> {
         let [before, during, after] = [(begun, replay), (replay, replayed), (replayed, end)]
             .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
+
         println!(
             "{:<4} a worker claims {:.0} rows/s before, {:.0} in the {:.0} s while messages are \
              replayed, {:.0} after: {share:.2}, target {WORKER_TARGET} {}; longest round {:.0}, \
@@ -417,6 +437,7 @@ impl WorkerStats {
             .windows(2)
             .map(|pair| pair[1].0 - pair[0].0)
             .fold(0.0, f64::max);
+
         Self {
             rate: rows / (to - from),
             longest_ms: longest * 1000.0,

@@ -24,6 +24,7 @@ pub fn run(mut arguments: impl Iterator<Item = String>) {
         .unwrap();
     let usage = getrusage(UsageWho::RUSAGE_CHILDREN).unwrap();
     let cpu = usage.user_time().num_microseconds() + usage.system_time().num_microseconds();
+
     println!("{} {cpu} {}", status.success(), usage.max_rss());
 }
 
@@ -39,12 +40,14 @@ pub fn usage_of(command: &Command) -> Option<Usage> {
             .get_envs()
             .filter_map(|(name, value)| Some((name, value?))),
     );
+
     let output = child.stderr(Stdio::null()).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     let mut words = text.split_whitespace();
     if words.next()? != "true" {
         return None;
     }
+
     let mut number = || words.next().unwrap().parse::<f64>().unwrap();
     Some(Usage {
         cpu_ms: number() / 1000.0,

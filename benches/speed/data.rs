@@ -38,12 +38,14 @@ impl Bench {
         ];
         let certificate = super::tls::certificate(folders[1].path());
         let tls = certificate.is_some();
+
         if let Some((certificate, key)) = certificate {
             let file = |path: PathBuf| path.to_str().unwrap().to_owned();
             settings.push(("ssl".to_owned(), "on".to_owned()));
             settings.push(("ssl_cert_file".to_owned(), file(certificate)));
             settings.push(("ssl_key_file".to_owned(), file(key)));
         }
+
         let spec = ServerSpec {
             folder: folders[0].path().to_path_buf(),
             listen: Listen::SocketAndTcp(0),
@@ -51,6 +53,7 @@ impl Bench {
             durable,
         };
         let server = Server::start(&spec).unwrap().stop_when_dropped();
+
         Self {
             server,
             tls,
@@ -114,6 +117,7 @@ impl Bench {
             "benches/sql/data.sql",
             &format!("SET bench.rows = {rows}"),
         );
+
         let subject = self.query(&name, include_str!("../sql/subject.sql"));
         let (message, stream) = subject.split_once(' ').unwrap();
         Database {
@@ -130,6 +134,7 @@ impl Bench {
             "postgres",
             &[("-c", &format!("CREATE DATABASE {name} TEMPLATE template0"))],
         );
+
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         self.run(
             name,
@@ -138,15 +143,18 @@ impl Bench {
                 ("-c", "CREATE SCHEMA whizbang_operator"),
             ],
         );
+
         let shape = match era {
             "c" => Shape::C,
             "d" => Shape::D,
             _ => Shape::Complete,
         };
+
         for (file, _) in whizbang_schema::files(shape) {
             let file = root.join(format!("migrations/whizbang/{file}.sql"));
             self.run(name, &[("-f", file.to_str().unwrap())]);
         }
+
         let operator = files(&root.join("migrations/operator"));
         for file in operator {
             self.run(
@@ -157,6 +165,7 @@ impl Bench {
                 ],
             );
         }
+
         let data = root.join(data);
         self.run(
             name,
@@ -205,6 +214,7 @@ impl Bench {
             "{}",
             String::from_utf8_lossy(&output.stderr)
         );
+
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
@@ -212,6 +222,7 @@ impl Bench {
         let mut psql = self.psql(&self.server.url(database));
         psql.args(["-v", "ON_ERROR_STOP=1", "-o", "/dev/null"]);
         psql.args(what.iter().flat_map(|(flag, value)| [flag, value]));
+
         let output = psql.output().unwrap();
         assert!(
             output.status.success(),

@@ -40,14 +40,17 @@ pub fn run() {
         "{:<10} {:<16} {:>9} {:>9} {:>7}",
         "round trip", "command", "fleet", "one", "ratio"
     );
+
     for delay in [0, 20].map(Duration::from_millis) {
         url.set_port(Some(relay(server, delay))).unwrap();
         let mut config = tempfile::NamedTempFile::new().unwrap();
         writeln!(config, "[fleet.all]\nprofiles = {names:?}").unwrap();
+
         for name in &names {
             url.set_path(name);
             writeln!(config, "[profile.{name}]\nurl = '{url}'").unwrap();
         }
+
         for line in ["overview", "dlq list", "dlq groups", "stream blocked"] {
             let command = |target: [&str; 2]| {
                 let mut command = bench.command(env!("CARGO_BIN_EXE_whizbang"));
@@ -57,6 +60,7 @@ pub fn run() {
                     .args(target);
                 command
             };
+
             let (all, one) = in_turn(
                 command(["--fleet", "all"]),
                 command(["--profile", &names[0]]),
@@ -65,6 +69,7 @@ pub fn run() {
             let ratio = all.div_duration_f64(one);
             let all = all.as_millis();
             let one = one.as_millis();
+
             println!(
                 "{delay:<10?} {line:<16} {all:>9} {one:>9} {ratio:>7.2} {}",
                 verdict(ratio <= TARGET)

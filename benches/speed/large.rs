@@ -49,6 +49,7 @@ pub fn scans() {
     let bench = Bench::start(false);
     let url = fill(&bench, 1_000_000);
     println!("{:<36} {:>9}", "command", "median");
+
     for line in SCANS {
         let (_, left_out) = time(&bench, &url, line);
         assert!(!left_out, "{line} left something out");
@@ -78,6 +79,7 @@ pub fn run() {
         "{:<36} {:>9}  {:<10}  left something out",
         "command", "median", "target 1 s"
     );
+
     for line in COMMANDS {
         let (_, left_out) = time(&bench, &url, line);
         let took = median((0..runs(9)).map(|_| time(&bench, &url, line).0).collect());
@@ -96,12 +98,14 @@ fn time(bench: &Bench, url: &str, line: &str) -> (Duration, bool) {
     let output = bench.whizbang(url).args(line.split(' ')).output().unwrap();
     let took = begun.elapsed();
     let notes = String::from_utf8_lossy(&output.stderr);
+
     // Such a backlog is CRITICAL (2), and a report with gaps exits with 3.
     let expected: &[i32] = if line == "check" { &[2] } else { &[0, 3] };
     assert!(
         expected.contains(&output.status.code().unwrap()),
         "{line}: {notes}"
     );
+
     (
         took,
         notes.contains("--thorough") || notes.contains("--within"),

@@ -37,12 +37,14 @@ fn main() {
     if arguments.next_if(|first| first == child::FLAG).is_some() {
         return child::run(arguments);
     }
+
     // Cargo adds flags of its own.
     let mut words: Vec<String> = arguments
         .filter(|argument| !argument.starts_with("--"))
         .collect();
     let asked = words.len();
     words.retain(|word| word != "quick");
+
     let quick = words.len() < asked;
     measure::be_quick(quick);
     if words.iter().any(|word| word == "large") {
@@ -74,6 +76,7 @@ fn reads(words: &[String]) {
         "filling: {rows} outbox rows, {0} streams, {0} dead letters; and a tenth of all that",
         rows / 10
     );
+
     let databases: Vec<(Database, Database)> = ["c", "d", "e"]
         .map(|era| (bench.fill(era, rows / 10), bench.fill(era, rows)))
         .into();
@@ -82,6 +85,7 @@ fn reads(words: &[String]) {
     for (_, large) in &databases {
         measure::cases(words).for_each(|case| case.compare(&bench, large));
     }
+
     println!("the program and psql answer the same");
 
     tables::against_psql(
@@ -90,6 +94,7 @@ fn reads(words: &[String]) {
         Transport::Socket,
         words,
     );
+
     if bench.tls() {
         tables::against_psql(
             &bench,
@@ -100,6 +105,7 @@ fn reads(words: &[String]) {
     } else {
         println!("\nover TLS: left out, because there is no openssl to make a certificate with")
     }
+
     tables::scaling(&bench, &databases, words);
     tables::usage(&bench, databases.iter().map(|(_, large)| large), words);
     println!("\ntook {:.0} s", begun.elapsed().as_secs_f64());

@@ -62,6 +62,7 @@ pub fn run(words: &[String]) {
         "{:<4} {:<12} {:>9} {:>9} {:>9} {:>7} {:>7}",
         "era", "command", "letters", "whizbang", "psql", "ratio", "target"
     );
+
     for case in wanted(words) {
         let letters = bulk::letters(case.letters);
         let database = format!("many_{}", case.name);
@@ -71,9 +72,11 @@ pub fn run(words: &[String]) {
             "benches/sql/bulk.sql",
             &format!("SET bench.letters = {letters}"),
         );
+
         case.run(&bench, &database, letters);
         bench.remove(&database);
     }
+
     println!("\ntook {:.0} s", begun.elapsed().as_secs_f64());
 }
 
@@ -82,6 +85,7 @@ impl Case {
         let url = bench.url(database);
         let mut program = bench.whizbang(&url);
         program.args(self.arguments);
+
         let mut psql: Command = bench.psql(&url);
         psql.args(["-c", self.sql]);
         let mut programs = Vec::new();
@@ -90,6 +94,7 @@ impl Case {
             programs.push(time(&mut program).unwrap());
             others.push(time(&mut psql).unwrap());
         }
+
         let ours = median(programs).as_secs_f64();
         let theirs = median(others).as_secs_f64();
         let ratio = ours / theirs;
@@ -100,6 +105,7 @@ impl Case {
             self.target,
             verdict(ratio <= self.target)
         );
+
         let usage = usage_of(&program).unwrap();
         println!(
             "{:<4} {:<12} peak memory {:.0} MiB of {PEAK_MIB} {}, CPU time of the program {:.1} s",

@@ -219,6 +219,7 @@ impl Case {
         let is_there =
             |statement: &&str| database.era != "e" || !statement.contains("wh_receptor_processing");
         let query: Vec<&str> = query.split(';').filter(is_there).collect();
+
         query
             .join(";")
             .replace(":message", &database.message)
@@ -239,6 +240,7 @@ pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Dur
     for _ in 0..2 {
         warm = time(&mut first)?.max(time(&mut second)?);
     }
+
     let runs = runs(if warm > SLOW { FEW_RUNS } else { RUNS });
     let mut firsts = Vec::new();
     let mut seconds = Vec::new();
@@ -246,6 +248,7 @@ pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Dur
         firsts.push(time(&mut first)?);
         seconds.push(time(&mut second)?);
     }
+
     Ok((median(firsts), median(seconds)))
 }
 
@@ -255,6 +258,7 @@ pub fn time(command: &mut Command) -> Result<Duration> {
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::piped());
+
     let begun = Instant::now();
     let output = command
         .spawn()
@@ -264,6 +268,7 @@ pub fn time(command: &mut Command) -> Result<Duration> {
     if output.status.success() {
         return Ok(elapsed);
     }
+
     bail!(
         "{}: {}",
         output.status,

@@ -33,12 +33,14 @@ pub fn against_psql<'a>(
         "{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}",
         "era", "command", "whizbang", "psql", "ratio", "target"
     );
+
     for database in databases {
         for case in cases(words) {
             let programs = (
                 case.program(bench, database, way),
                 case.psql(bench, database, way),
             );
+
             match in_turn(programs.0, programs.1) {
                 Ok((program, psql)) => {
                     let target = TARGET.max((psql + SLACK).div_duration_f64(psql));
@@ -57,6 +59,7 @@ pub fn scaling(bench: &Bench, databases: &[(Database, Database)], words: &[Strin
         "{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}",
         "era", "command", "large", "small", "ratio", "target"
     );
+
     for (small, large) in databases {
         let wanted = SCALING.iter().filter(|(_, in_c)| *in_c || small.era != "c");
         for case in wanted.filter_map(|(name, _)| cases(words).find(|case| case.name == *name)) {
@@ -87,11 +90,13 @@ pub fn usage<'a>(bench: &Bench, databases: impl Iterator<Item = &'a Database>, w
     println!("\nCPU time of --help (median of 15), target under {HELP_CPU_MS} ms");
     let mut help = bench.command(env!("CARGO_BIN_EXE_whizbang"));
     help.arg("--help");
+
     let mut times: Vec<f64> = (0..15)
         .filter_map(|_| usage_of(&help))
         .map(|usage| usage.cpu_ms)
         .collect();
     times.sort_by(f64::total_cmp);
+
     let median = times[times.len() / 2];
     println!(
         "     {:<18} {median:>9.1} {}",

@@ -31,6 +31,7 @@ pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .status();
+
     made.is_ok_and(|status| status.success()).then(|| {
         give_away(folder, &[&certificate, &key]).unwrap();
         (certificate, key)

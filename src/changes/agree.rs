@@ -31,10 +31,12 @@ pub(super) fn agree(
         ready,
         matched,
     } = *question;
+
     if matches!(context.route, Route::OnRunner(_)) {
         // The requester has agreed, and has seen the warnings about their own connection.
         return Ok(false);
     }
+
     if context.settings.is_production() {
         let target = &context.settings.target;
         context
@@ -51,6 +53,7 @@ pub(super) fn agree(
              environment and schema; using {target}"
         ));
     }
+
     match approval::needed(yes, context.console.interactive(), ready) {
         Approval::Given => Ok(false),
         Approval::Missing => Err(missing(action)),
@@ -66,6 +69,7 @@ pub(super) fn agree(
             } else {
                 ui::confirm(&question)?
             };
+
             if yes {
                 Ok(true)
             } else {

@@ -105,6 +105,7 @@ impl<V: Verb> AnyVerb for V {
             LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.overrides);
+
             Ok(Forecast {
                 items: planned
                     .into_iter()

@@ -46,6 +46,7 @@ pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
     let (Some(decision), Some(at)) = (&operation.decision, operation.decided_at) else {
         return operation.awaits.then(|| "waiting for approval".to_owned());
     };
+
     let by = operation.decided_by.as_deref().unwrap_or("somebody");
     let why = operation.decided_why.as_deref().unwrap_or_default();
     let over = if operation.awaits {
@@ -53,6 +54,7 @@ pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
     } else {
         ""
     };
+
     Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
 }
 

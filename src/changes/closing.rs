@@ -43,6 +43,7 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
         failed,
         pending,
     } = tally;
+
     // The two sets of counts can disagree, because the operation may advance between the reads.
     let handed_over = if preview {
         0
@@ -63,6 +64,7 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
         (failed - not_found, "failed"),
         (not_found, "not found"),
     ];
+
     let counts = counts
         .iter()
         .enumerate()
@@ -70,6 +72,7 @@ pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: 
     let counts: String = counts
         .map(|(_, (count, what))| format!(", {count} {what}"))
         .collect();
+
     format!("{action}: {} matched{counts}", tally.matched() - not_found)
 }
 
@@ -79,6 +82,7 @@ pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: 
     if tally.done == 0 {
         return;
     }
+
     let (label, look) = match action {
         action if lets_run(action) => ("follow:", command!("operation watch {operation}")),
         Action::Promote if tally.done <= FEW => ("report:", command!("message report {operation}")),
@@ -89,6 +93,7 @@ pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: 
         _ => ("audit: ", command!("audit show {operation}")),
     };
     console.note(&format!("{label} {}", look.line()));
+
     let back = match action {
         Action::Purge => command!("dlq restore {operation}"),
         action if action.can_be_undone() => command!("undo {operation}"),

@@ -31,13 +31,16 @@ pub(super) async fn change<V: Verb>(
         ids,
         table,
     } = claim;
+
     if verb.action().changes_the_service() {
         tx.require_usable_schema().await?;
     }
+
     verb.begin(*table);
     let locks = verb.lock(tx, ids, on_locked).await?;
     let mut planned = verb.plan(tx, ids).await?;
     tx.resolve_parameters(verb.parameters());
+
     for (item, before) in planned.iter_mut().zip(locks.targets) {
         // Someone else finished or moved the row while we waited. If the id names another row now,
         // we hold no lock on that row.
@@ -49,9 +52,11 @@ pub(super) async fn change<V: Verb>(
             );
         }
     }
+
     // Earlier chunks have been applied, so only the items of this one can lift an objection.
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, left_out);
+
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a
     // lock.
     for item in &mut planned {
@@ -60,11 +65,13 @@ pub(super) async fn change<V: Verb>(
                 .push(locked::objection("the row is locked by another session"));
         }
     }
+
     let mut deferred = locked::hold_back_followers(&mut planned);
     lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {
         deferred.clear();
     }
+
     // Deferred items belong to a later chunk, so this chunk starts at the first item that is not
     // deferred.
     if let Some((_, &first)) = ordinals
@@ -75,6 +82,7 @@ pub(super) async fn change<V: Verb>(
     {
         tx.begin_chunk(first);
     }
+
     object_to_count(&mut planned, expected);
     verb.judge_batch(&mut planned, overrides);
     let ready: Vec<(i32, &Planned<V::Facts>)> = ordinals
@@ -83,6 +91,7 @@ pub(super) async fn change<V: Verb>(
         .zip(&planned)
         .filter(|(_, item)| item.ready(overrides))
         .collect();
+
     let mut changed = apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned())
         .await?
         .into_iter();
@@ -99,6 +108,7 @@ pub(super) async fn change<V: Verb>(
         }
         outcomes.push(outcome);
     }
+
     Ok(outcomes)
 }
 
@@ -143,6 +153,7 @@ async fn apply_each<V: Verb>(
             if outcome.result == ItemResult::Done {
                 changed.extend(item.dead_letter_id());
             }
+
             outcomes[index] = Some(outcome);
         }
     }
@@ -158,6 +169,7 @@ async fn apply_each<V: Verb>(
             &[],
         )
     };
+
     Ok(outcomes
         .into_iter()
         .zip(ready)
@@ -192,6 +204,7 @@ fn object_to_left_out<F>(
             shown.named == named
                 && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
+
         if let Some(shown) = left_out.iter().find(is_item) {
             let why = format!(
                 "it was not included in the change you confirmed (preview: {})",
@@ -229,6 +242,7 @@ pub(super) async fn change_all(
     let outcomes = verb
         .change(tx, &Claim::named(ids), terms, OnLocked::Wait)
         .await?;
+
     match outcomes
         .iter()
         .find(|outcome| outcome.result != ItemResult::Done)

@@ -69,13 +69,16 @@ pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usi
         if !held && !stream.is_some_and(|stream| streams.contains(&stream)) {
             continue;
         }
+
         if !held {
             item.objections.push(objection(
                 "an earlier row in its stream is locked by another session",
             ));
         }
+
         held_back.insert(place);
         streams.extend(stream);
     }
+
     held_back
 }

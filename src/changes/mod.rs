@@ -160,6 +160,7 @@ pub async fn as_part(
     };
     request.actor.within = Some(whole.operation_id);
     let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
+
     context.store.mutate(&request, Mode::Apply, work).await
 }
 
@@ -188,6 +189,7 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     if flags.allow_unknown_schema {
         context.store.allow_unknown_schema();
     }
+
     let settings = &context.settings;
     let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
     let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
@@ -196,5 +198,6 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
         let typed = ui::ask("Reason", None)?;
         reason = Some(context.typed_reason.get_or_init(|| typed).clone());
     }
+
     flags.action_reason(reason, fallback(&settings.ticket))
 }

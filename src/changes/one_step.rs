@@ -92,6 +92,7 @@ impl OneStep {
             ))
             .hint("use the version that planned the operation")
         })?;
+
         context.store.aim_at(&operation.service)?;
         let parameters = operation.parameters.clone();
         let request = Request {
@@ -99,6 +100,7 @@ impl OneStep {
             parameters,
             ..new_request(context, action, &why)?
         };
+
         Ok(Self {
             items: Items::Stored(operation.tally()),
             ..Self::of(request, flags).service(&operation.service)
@@ -186,12 +188,14 @@ impl OneStep {
         if self.flags.dry_run {
             return self.preview(context).await;
         }
+
         requests::engine(context, async |context| {
             if !context.is_requester() {
                 self.check_revision(context)?;
                 let request = self.approve(context).await?;
                 return apply(context, &request).await;
             }
+
             if self.tally().pending == 0 && !self.is_confirmed(context) {
                 // There would be no prompt, and the runner might not refuse what is refused here.
                 let refused = Settled {
@@ -201,6 +205,7 @@ impl OneStep {
                 ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
                 return self.precondition.map(|()| ExitStatus::Conflict.into());
             }
+
             let revision = self
                 .revision
                 .clone()
@@ -214,6 +219,7 @@ impl OneStep {
                 }),
                 ..Additions::default()
             };
+
             // The runner decides whether the change needs approval.
             let request = Self {
                 needs_approver: None,
@@ -242,12 +248,14 @@ impl OneStep {
             })
             .collect();
         let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done.clone());
+
         if self.flags.dry_run && !context.is_requester() {
             context
                 .store
                 .mutate(&self.request, Mode::DryRun, work)
                 .await?;
         }
+
         self.run(context, async |context, request| {
             let settled = context.store.mutate(request, Mode::Apply, work).await?;
             Self::report(context, request.action, &settled)
@@ -290,6 +298,7 @@ impl OneStep {
             unused.into_iter().flatten(),
             "on this command",
         );
+
         check_expected(self.tally().matched(), self.flags.expect)
     }
 
@@ -338,6 +347,7 @@ impl OneStep {
                 Previewed::ready(ready).into()
             }
         };
+
         if let Err(refusal) = &self.precondition {
             context.console.note(&format!(
                 "{DRY}; the real run would be refused: {}",
@@ -345,6 +355,7 @@ impl OneStep {
             ));
             return Ok(conclusion);
         }
+
         let flags = if self.is_confirmed(context) {
             Vec::new()
         } else {
@@ -360,6 +371,7 @@ impl OneStep {
             ..Requirements::default()
         }
         .print(context.console, &flags, also);
+
         Ok(conclusion)
     }
 
@@ -374,6 +386,7 @@ impl OneStep {
                 self.action().name(),
             ));
         }
+
         if self.prompt != Prompt::Never {
             let action = self.action();
             let tally = self.tally();
@@ -383,10 +396,12 @@ impl OneStep {
                 ready: tally.pending,
                 matched: tally.matched(),
             };
+
             agree(context, &question, self.is_confirmed(context), |console| {
                 self.describe(console)
             })?;
         }
+
         if self.needs_approver == Some(true) {
             self.store_plan(context).await?;
             context
@@ -394,6 +409,7 @@ impl OneStep {
                 .break_glass(&self.request, &bulk::by(&self.request))
                 .await?;
         }
+
         Ok(self.request)
     }
 

@@ -59,11 +59,13 @@ pub(super) fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outco
             None => objection.message.clone(),
         })
         .collect();
+
     let result = if item.target.is_some() {
         ItemResult::Skipped
     } else {
         ItemResult::Failed
     };
+
     Outcome {
         result,
         code: objections

@@ -52,11 +52,13 @@ impl LapsedObjections {
                 lapsed
                     .0
                     .extend(removed.map(|objection| (item.named, objection)));
+
                 if item.ready(overrides) {
                     going.extend(item.dead_letter_id());
                 }
             }
         }
+
         lapsed
     }
 
@@ -87,6 +89,7 @@ mod tests {
         let objection = |earlier| {
             Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier))
         };
+
         Planned {
             named: id,
             target: Some(Target {

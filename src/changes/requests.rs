@@ -49,6 +49,7 @@ pub(super) async fn engine(
     if matches!(context.route, Route::OnRunner(_)) {
         context.console.take_transcript();
     }
+
     let result = work(context).await;
     if let Route::OnRunner(requested) = &mut context.route {
         requested.transcript = context.console.take_transcript();
@@ -73,6 +74,7 @@ pub(super) async fn submit(
     let Route::ToRunner(typed) = &context.route else {
         return Err(Error::bug("a direct change was submitted"));
     };
+
     let mut parts = typed.clone();
     let input = complete(&mut parts, request, &additions);
     let submission = Submission {
@@ -82,6 +84,7 @@ pub(super) async fn submit(
         confirmed: additions.confirmed,
         presentation: presentation(context),
     };
+
     let service = context
         .store
         .read(async |tx| Ok(tx.capabilities().service.clone()))
@@ -96,6 +99,7 @@ pub(super) async fn submit(
         .store
         .progress()
         .under_way(Some(Unfinished::Request(operation)));
+
     let reply = wait(context, id, operation, request.action.name()).await?;
     context.store.progress().under_way(None);
     print(context, reply)
@@ -107,12 +111,14 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
         .options
         .retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
     parts.options.push(format!("--reason={}", request.reason));
+
     parts.options.extend(
         request
             .ticket
             .iter()
             .map(|ticket| format!("--ticket={ticket}")),
     );
+
     let granted: Vec<&str> = additions
         .overrides
         .iter()
@@ -120,9 +126,11 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
         .filter(|flag| !parts.has(flag))
         .collect();
     parts.options.extend(granted.into_iter().map(str::to_owned));
+
     if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
     }
+
     let note = (parts.path == "dlq note")
         .then(|| parts.positionals.pop())
         .flatten();
@@ -130,6 +138,7 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
         .positionals
         .iter()
         .any(|word| word == "-" || word.starts_with('@'));
+
     if has_list {
         // A command that takes a single id has already read it.
         parts.positionals = if additions.ids.is_empty() {
@@ -138,7 +147,9 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
             vec!["-".to_owned()]
         };
     }
+
     parts.positionals.extend(note);
+
     // A malformed id must stay one word, and must not look like the heading of a table.
     let line = |id: &String| {
         if parse_uuid(id).is_ok() {
@@ -147,6 +158,7 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
             "malformed\n".to_owned()
         }
     };
+
     additions
         .ids
         .iter()
@@ -184,6 +196,7 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
     let mut runner_seen = Instant::now();
     let mut submitted = Some(Instant::now());
     let mut total = None;
+
     loop {
         tokio::time::sleep(POLL).await;
         let read = async |tx: &mut ReadTx<'_>| {
@@ -193,6 +206,7 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
                 totals(tx, operation).await?,
             ))
         };
+
         let (status, runners, tally) = context
             .store
             .read(read)
@@ -200,17 +214,20 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
             .map_err(|error| error.hint(format!("the runner continues; {check}")))?;
         let status =
             status.ok_or_else(|| Error::conflict("the request was deleted").hint(check.clone()))?;
+
         if status.state == "waiting" && submitted.take_if(|at| at.elapsed() > PATIENCE).is_some() {
             context
                 .console
                 .note(&format!("waiting for a runner to start request {id}"));
         }
+
         if let Some(tally) = tally {
             if total.replace(tally.matched()).is_none() {
                 progress.begin(tally.matched());
             }
             progress.set(tally.matched() - tally.pending);
         }
+
         let unavailable = |what: &str| Error::new(ExitStatus::Unavailable, what);
         match (status.outcome, status.state.as_str()) {
             (Some(reply), _) => return Ok(reply.0),
@@ -265,11 +282,13 @@ fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
         .warnings
         .iter()
         .for_each(|warning| console.warn(&local(warning)));
+
     let printed = console.print(&reply.output);
     reply
         .notes
         .iter()
         .for_each(|note| console.note(&local(note)));
+
     let known = ExitStatus::ALL
         .into_iter()
         .map(|(status, _)| status)
@@ -284,6 +303,7 @@ fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
             .map(local)
             .fold(Error::new(status, message), Error::hint));
     }
+
     printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
     Ok(Conclusion {
         made: reply.made,
@@ -305,6 +325,7 @@ pub async fn report_earlier_attempt(
             .action()
             .into_iter()
             .for_each(|action| follow_up(context.console, action, id, tally));
+
         match operation.state.as_str() {
             "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),
             "awaiting-approval" if operation.awaits => {
@@ -334,6 +355,7 @@ pub fn interrupted_repair(id: Uuid, operation: &Operation) -> Error {
         Some(Action::Compensate) => command!("saga compensate {saga_id}"),
         _ => command!("operation show {id}"),
     };
+
     Error::conflict("the runner stopped during the repair").hint(format!(
         "run {check}; it checks the repair's progress and won't repeat any work"
     ))

@@ -44,6 +44,7 @@ pub(super) fn check_count(
         Err(Error::new(ExitStatus::Conflict, message)
             .hint("preview the selection with `--dry-run`"))
     };
+
     match (expected, max_items) {
         (Some(expected), _) if expected != count => conflict(format!(
             "{count} matched, but --expect is {expected}; nothing was changed"
@@ -99,6 +100,7 @@ impl Requirements {
                 .standing(overrides)
                 .map(|objection| objection.flag)
                 .collect();
+
             if let Some(flags) = flags.filter(|flags| !flags.is_empty()) {
                 *self
                     .more
@@ -116,15 +118,18 @@ impl Requirements {
             (0, 1) => self.more.first_key_value().map(|(flags, _)| flags.clone()),
             _ => None,
         };
+
         // A preview for people names the flags beside the reasons for skipping.
         let is_named = self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
         if alone.is_none() && !is_named {
             self.print_override_flags(console);
         }
+
         if self.ready == 0 && self.more.is_empty() {
             console.note(&format!("{DRY}; the real run would also change nothing"));
             return;
         }
+
         let one_of_them =
             (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
         let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
@@ -133,6 +138,7 @@ impl Requirements {
             .chain(one_of_them.as_deref())
             .chain(also.iter().copied());
         let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
+
         console.note(&match needs.as_slice() {
             [] => DRY.to_owned(),
             needs => format!("{DRY}; the real run would need: {}", needs.join(", ")),
@@ -148,6 +154,7 @@ impl Requirements {
             .flat_map(|flags| flags.split(' '))
             .collect();
         let count: u64 = self.more.values().sum();
+
         if count > 0 {
             console.note(&format!(
                 "{count}{more} would be changed with {}",

@@ -44,14 +44,17 @@ pub trait Filter: Args {
                 .filter_map(Value::as_str)
                 .map(str::to_owned)
                 .collect();
+
             *conditions = redact_argv(&texts, &settings.redactor())
                 .into_iter()
                 .map(Value::from)
                 .collect();
         }
+
         if !self.tables().is_empty() {
             recorded.insert("table".to_owned(), self.recorded_tables());
         }
+
         recorded
     }
 
@@ -164,6 +167,7 @@ impl<F: Filter> Selection<F> {
             bulk,
         } = self;
         check_quotes(context, &ids)?;
+
         let filtered = !filter.given().is_empty();
         // `--table` alone is not a filter, because it also goes with ids, and a script may have
         // lost those. Nor is `--type '*'`, which may come from an empty variable in a script.
@@ -173,15 +177,18 @@ impl<F: Filter> Selection<F> {
             } else {
                 "nothing is selected"
             };
+
             return Err(Error::usage(what).hint(
                 "specify ids or a filter such as `--type 'Orders.*'`; `--all` selects everything \
                  (within `--table`, if set)",
             ));
         }
+
         if ids.is_empty() {
             if !all {
                 filter.messages().refuse_empty_text()?;
             }
+
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
             return changes::run(
@@ -193,6 +200,7 @@ impl<F: Filter> Selection<F> {
             )
             .await;
         }
+
         if filtered || all {
             return Err(
                 Error::usage("ids can't be combined with a filter").hint(format!(
@@ -201,12 +209,14 @@ impl<F: Filter> Selection<F> {
                 )),
             );
         }
+
         if filter.tables().len() > 1 {
             return Err(Error::usage(
                 "when used with ids, `--table` accepts only one table (the message's current or \
                  original one)",
             ));
         }
+
         let named = IdArgs { ids }.read(context.console)?;
         changes::run(context, verb, &Chosen::named(named), change, &bulk).await
     }
@@ -237,16 +247,19 @@ impl Selection<WorkFlags> {
             bulk,
         } = self;
         check_quotes(context, &ids)?;
+
         if ids.is_empty() || all || !filter.given().is_empty() {
             return Err(Error::usage(
                 "`--with-followers` needs the ids of the head messages and can't be used with a \
                  filter",
             ));
         }
+
         let named = IdArgs { ids }.read(context.console)?;
         if let Some(word) = named.malformed.first() {
             return Err(Error::usage(format!("'{word}' is not a valid id")));
         }
+
         let selection = json!({"ids": named.ids.len(), "with_followers": true});
         let tails = Chosen::new(Members::Tails(named.ids, table), selection);
         changes::run(context, verb, &tails, change, &bulk).await

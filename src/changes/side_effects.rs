@@ -30,6 +30,7 @@ pub(super) async fn observe(
             "can't tell whether other tables changed, because track_counts is off".to_owned(),
         ),
     };
+
     for outcome in outcomes
         .iter_mut()
         .filter(|outcome| outcome.result == ItemResult::Done)
@@ -39,6 +40,7 @@ pub(super) async fn observe(
             after.insert("side_effects".to_owned(), recorded.clone());
         }
     }
+
     Ok(outcomes)
 }
 
@@ -52,11 +54,13 @@ pub fn not_undone(recorded: &Value) -> Option<String> {
                 .to_owned(),
         );
     }
+
     let tables: Vec<&str> = recorded
         .as_array()?
         .iter()
         .filter_map(Value::as_str)
         .collect();
+
     Some(format!(
         "the original change also wrote to {}, which is not restored",
         tables.join(", ")

@@ -23,6 +23,7 @@ impl Subject {
             .perspective_name
             .as_ref()
             .unwrap_or(&letter.message_type);
+
         Self {
             name: name.clone(),
             error,
@@ -68,6 +69,7 @@ mod tests {
             }
             .describe()
         };
+
         let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
         assert_eq!(
             of("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),

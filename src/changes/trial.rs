@@ -45,6 +45,7 @@ impl Trial {
                     .outcomes
                     .into_iter()
                     .map(|outcome| (outcome.named.clone(), outcome));
+
                 Ok(Self {
                     outcomes: by_id.collect(),
                     ..trial
@@ -84,6 +85,7 @@ impl Trial {
             };
             console.note(&format!("this dry run shows only the plan: {why}"));
         }
+
         if let Some(error) = &self.refusal {
             let cause = error.with_causes();
             console.note(&format!(

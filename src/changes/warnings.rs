@@ -44,6 +44,7 @@ impl Warnings {
             let lost: Vec<&str> = lost.filter(|name| !NEW.contains(name)).collect();
             let lost = (!lost.is_empty())
                 .then(|| format!("it was requeued without its {}", lost.join(", ")));
+
             warnings.add(&outcome.named, lost.iter().chain(&outcome.warnings));
         }
         warnings
@@ -105,6 +106,7 @@ impl Warnings {
                 _ => format!("{count} items, such as {named}: {}", example.text),
             },
         );
+
         lines.chain(
             (more > 0).then(|| {
                 format!("other warnings not shown: {more} (use `-o json` to see them all)")
@@ -143,6 +145,7 @@ mod tests {
             outcome("it was seen 41 times", json!(["scope"])),
             outcome("it waits", json!([])),
         ]));
+
         let id = Uuid::from_u128(7);
         assert_eq!(
             warnings.lines().collect::<Vec<_>>(),

@@ -51,6 +51,7 @@ impl CheckOptions {
             .map(|sagas| sagas.value.clone());
         let invariants = Cached::from(context.invariants());
         let definitions = Cached::from(sagas);
+
         Self {
             min_attempts,
             new_within: None,
@@ -148,6 +149,7 @@ impl ServiceCache {
             ..BlockedFilter::default()
         };
         let circumstances = self.circumstances(tx).await?;
+
         streams::blocked(tx, &filter, None, circumstances, limit).await
     }
 
@@ -204,14 +206,17 @@ impl SagaCounts {
             if let Err(error) = read.await? {
                 counts.unread.push(error.with_causes());
             }
+
             let open = repairs::of_sagas(tx, name, None).await?;
             let failed = open
                 .into_iter()
                 .filter(|repair| repair.state == State::CompensationFailed);
+
             counts
                 .failed
                 .extend(failed.map(|repair| (name.clone(), repair.saga_id)));
         }
+
         Ok(counts)
     }
 }

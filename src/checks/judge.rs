@@ -58,6 +58,7 @@ fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Rang
                     .flat_map(|probe| probe.measures)
                     .map(|measure| measure.label)
                     .collect();
+
                 return Err(format!(
                     "none of the selected checks measures '{label}'; available: {}",
                     known.join(", ")
@@ -69,6 +70,7 @@ fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Rang
             _ => return Err("use NAME=RANGE when running several checks".to_owned()),
         },
     };
+
     Ok((measure, range.parse()?))
 }
 
@@ -114,6 +116,7 @@ impl Finding {
             command: "doctor".to_owned(),
             need: None,
         });
+
         let measured: Vec<Measured> = probe
             .measures
             .iter()
@@ -125,6 +128,7 @@ impl Finding {
                 thresholds: overrides.of(measure),
             })
             .collect();
+
         let state = measured
             .iter()
             .map(Measured::state)
@@ -137,6 +141,7 @@ impl Finding {
         };
         let service = service.to_owned();
         let name = probe.name;
+
         Self {
             profile: None,
             service,
@@ -175,18 +180,21 @@ impl Finding {
         if self.state == State::Ok {
             self.need = None;
         }
+
         for measured in &mut self.measured {
             measured.value = measured
                 .value
                 .number()
                 .map_or(Value::Unknown, Value::AtLeast);
         }
+
         self.state = self
             .measured
             .iter()
             .map(Measured::state)
             .max()
             .unwrap_or_default();
+
         self.message = at_least(&self.message);
         if let Some(need) = &mut self.need {
             need.text = at_least(&need.text);
@@ -227,6 +235,7 @@ impl Finding {
         let Some((one, known)) = own.and_then(|one| Some((one, recorded(one)?))) else {
             return;
         };
+
         if self.partial && self.state > State::Ok && now < known.until {
             // Only the whole count shows whether it has become worse since.
             self.leave_undecided();
@@ -295,9 +304,11 @@ mod tests {
                 assert!(range.parse::<Range>().is_ok(), "{}: {range}", measure.label);
             }
         }
+
         let labels: std::collections::BTreeSet<&str> =
             measures.iter().map(|measure| measure.label).collect();
         assert_eq!(labels.len(), measures.len());
+
         for probe in PROBES {
             assert_eq!(
                 probe.name, probe.measures[0].label,

@@ -49,11 +49,13 @@ pub async fn run_checks(
             remaining: probes.iter().copied().collect(),
             finished: false,
         };
+
         // No result from a standby can be trusted without knowing its lag.
         if tx.capabilities().standby && probes.iter().all(|probe| probe.name != standby::PROBE.name)
         {
             round.remaining.push_front(&standby::PROBE);
         }
+
         for part in [Part::Outbox, Part::DeadLetters] {
             if probes.iter().any(|probe| probe.part() == Some(part))
                 && parts::narrow(tx, part).await
@@ -61,11 +63,13 @@ pub async fn run_checks(
                 round.cache.parts.push(part);
             }
         }
+
         round.prefetch(tx).await;
         round.run_remaining(tx, overrides).await;
         Ok(round)
     });
     let mut rounds = begun.await?;
+
     for round in &mut rounds {
         let service = round.service.clone();
         // A failed check may have aborted the transaction, so the remaining checks get a new one.
@@ -77,6 +81,7 @@ pub async fn run_checks(
             resumed.await?;
         }
     }
+
     Ok(rounds)
 }
 
@@ -103,6 +108,7 @@ impl Round {
             {
                 continue;
             }
+
             let mut finding = Finding::new(&self.service, probe, overrides, reading);
             if finding.failed.is_none()
                 && probe
@@ -111,11 +117,13 @@ impl Round {
             {
                 finding.make_lower_bound();
             }
+
             self.findings.push(finding);
             if tx.is_broken() {
                 return;
             }
         }
+
         self.finished = true;
         if self
             .findings
@@ -129,6 +137,7 @@ impl Round {
                     .for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
             }
         }
+
         self.withdraw_unfounded(tx);
     }
 
@@ -140,6 +149,7 @@ impl Round {
             .findings
             .iter()
             .any(|finding| is_lag(finding) && finding.state != State::Ok);
+
         for finding in self
             .findings
             .iter_mut()

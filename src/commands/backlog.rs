@@ -36,18 +36,21 @@ impl Backlog {
             .map(|schedule| schedule.waiting(WaitReason::Parked).count())
             .sum();
         context.emit(&KIND, &services, &Summary::new())?;
+
         if parked > 0 {
             let at_least = if context.store.left_out().is_empty() {
                 ""
             } else {
                 "at least "
             };
+
             context.console.note(&format!(
                 "{at_least}{} won't run until unparked; run {} to see the blocked streams",
                 counted(parked, "parked message", "parked messages"),
                 command!("stream blocked")
             ));
         }
+
         Ok(context.status_of_list(u64::try_from(all).unwrap_or(0)))
     }
 }
@@ -116,11 +119,13 @@ impl Schedule {
         let Some(last) = timed.0.iter().filter_map(|row| row.bucket).max() else {
             return Vec::new();
         };
+
         let in_bucket = |bucket: usize| timed.filter(|row| row.bucket == Some(bucket));
         let greatest = (0..=last)
             .map(|bucket| in_bucket(bucket).count())
             .max()
             .unwrap_or(0);
+
         (0..=last)
             .map(|bucket| BucketRow {
                 bucket,
@@ -143,12 +148,14 @@ impl Schedule {
                 "{} backoff after attempt {tries}{later}",
                 exact(delay(tries))
             );
+
             lines.push(DelayRow {
                 why,
                 delay: Some(delay(tries)),
                 schedule,
             });
         }
+
         let why = "scheduled by the service or an operator".to_owned();
         lines.push(DelayRow {
             why,

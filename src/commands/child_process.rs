@@ -63,6 +63,7 @@ pub fn environment<'v>(
         // The parent's locks and data are valid only on its own server.
         (PARENT_SERVER, Some(context.store.target().place())),
     ];
+
     let set = inherited
         .into_iter()
         .chain(more)
@@ -74,6 +75,7 @@ pub fn environment<'v>(
         .variables()
         .iter()
         .filter(|(_, value)| !value.is_empty());
+
     variables
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()
@@ -90,6 +92,7 @@ impl Drop for ChildGuard {
         if !matches!(self.0.try_wait(), Ok(None)) {
             return;
         }
+
         // SIGTERM lets the child roll back. It may have exited in the meantime.
         let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
         let begun = Instant::now();
@@ -99,6 +102,7 @@ impl Drop for ChildGuard {
             }
             std::thread::sleep(POLL);
         }
+
         let _ = self.0.start_kill();
     }
 }

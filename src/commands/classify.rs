@@ -112,6 +112,7 @@ impl Place {
                 ("see what a replay would do", command!("dlq show {id}")),
             ),
         };
+
         vec![(step.0, step.1.of(service.as_str()))]
     }
 }
@@ -134,7 +135,9 @@ impl Classify {
                 "--breaker-until only applies to an open circuit breaker",
             ));
         }
+
         context.settings.judge.known("how to classify errors")?;
+
         // Reject a malformed time before any work is done. Only the syntax matters here, so any
         // clock will do.
         self.times(Instant::from_unix_micros(0))?;
@@ -160,6 +163,7 @@ impl Classify {
             Some(BreakerState::HalfOpen) => Some(Breaker::HalfOpen),
             _ => Some(Breaker::Open(until)),
         };
+
         Ok((time("--deadline", &self.deadline)?, breaker))
     }
 
@@ -173,6 +177,7 @@ impl Classify {
             .map_err(|error| {
                 Error::new(ExitStatus::Failed, "could not read standard input").because(error)
             })?;
+
         let text = String::from_utf8_lossy(&bytes);
         let end = text
             .char_indices()
@@ -190,15 +195,18 @@ impl Classify {
             dead: true,
             ..Case::of(Some(&text[..end]), context.now())
         };
+
         if case.error.is_none() && case.reason.is_none() {
             return Err(Error::usage("no error text on standard input")
                 .hint("pipe in the error text, or pass --failure-reason"));
         }
+
         if end < text.len() {
             context
                 .console
                 .note("classification only uses the first 4,000 characters of an error");
         }
+
         let row = Classification::of(context.settings.judge.shown(), &case);
         context.emit(&KIND, &[row], &Summary::new())
     }
@@ -217,6 +225,7 @@ impl Classify {
         let mut seen = BTreeSet::new();
         let mut any_known = false;
         let mut steps: Vec<Step> = Vec::new();
+
         for id in named.ids {
             let mut found = self.explain(context, id).await?;
             if found.is_none() {
@@ -228,22 +237,26 @@ impl Classify {
                         .reduce(|all, more| [all, more].into_iter().flatten().collect());
                 }
             }
+
             let Some(found) = found else {
                 unknown.push(other_ids::instead(context, id).await?);
                 continue;
             };
+
             any_known = true;
             if found.is_empty() {
                 context.console.note(&format!(
                     "nothing to classify: {id} has no work row or dead letter"
                 ));
             }
+
             if steps.is_empty() {
                 steps = found
                     .first()
                     .map(|row| row.place.next())
                     .unwrap_or_default();
             }
+
             rows.extend(
                 found
                     .into_iter()
@@ -251,6 +264,7 @@ impl Classify {
                     .map(|row| row.classification),
             );
         }
+
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         unknown
             .iter()
@@ -272,6 +286,7 @@ impl Classify {
                 if !trace.found() {
                     return Ok(None);
                 }
+
                 let letters = trace.dead.iter().map(|incarnation| &incarnation.letter);
                 let (work, dead): (&[WorkRow], Vec<&DeadLetter>) =
                     match letters.clone().find(|letter| letter.dead_letter_id == id) {
@@ -281,11 +296,13 @@ impl Classify {
                 let arrivals = trace
                     .deduplication
                     .and_then(|known| known.observation_count);
+
                 self.judged(tx, &judge, work, &dead, arrivals)
                     .await
                     .map(Some)
             })
             .await?;
+
         context.adopt_server_clock();
         let mut known = found.into_iter().flatten().peekable();
         Ok(known.peek().is_some().then(|| known.flatten().collect()))
@@ -308,6 +325,7 @@ impl Classify {
                 Subject::of_row(row, tx),
             )
         });
+
         let letters = dead.iter().map(|letter| {
             (
                 Place::Letter(home.clone(), letter.dead_letter_id),
@@ -316,6 +334,7 @@ impl Classify {
         });
         let (places, mut subjects): (Vec<Place>, Vec<Subject<'_>>) = rows.chain(letters).unzip();
         note_guarantees(tx, judge, &mut subjects).await?;
+
         let messages: Vec<Uuid> = subjects.iter().map(|subject| subject.message_id).collect();
         let deaths = deaths(tx, &messages).await?;
         let explain = |(place, mut subject): (Place, Subject<'_>)| {
@@ -326,12 +345,14 @@ impl Classify {
                 own,
                 subject.case.signature,
             );
+
             subject.case = Case {
                 before,
                 deadline,
                 breaker,
                 ..subject.case
             };
+
             let home = match &place {
                 Place::Row(service, ..) | Place::Letter(service, _) => service.clone(),
             };
@@ -343,11 +364,13 @@ impl Classify {
                 arrivals,
                 ..Classification::of(judge, &subject.case)
             };
+
             Explained {
                 place,
                 classification,
             }
         };
+
         Ok(places.into_iter().zip(subjects).map(explain).collect())
     }
 }

@@ -58,10 +58,12 @@ impl Connect {
             )
             .hint("use `--name` to name the new profile"));
         }
+
         if !self.yes && !console.interactive() {
             return Err(Error::usage("`connect` needs a terminal for its prompts")
                 .hint("pass `--name NAME --yes`"));
         }
+
         console.layout().shown(&KIND)?;
         let connection = self.choose_connection(console, env)?;
         let mut profile = NewProfile {
@@ -75,6 +77,7 @@ impl Connect {
             schema: None,
             environment: None,
         };
+
         while self.name.is_none() && !self.yes {
             profile.name = ui::ask("Profile name", Some(&profile.connection.profile_name()))?;
             match profile.added_to_configuration(env) {
@@ -84,10 +87,12 @@ impl Connect {
                 _ => break,
             }
         }
+
         // Fail before connecting if the profile can't be saved.
         profile.added_to_configuration(env)?;
         let target = profile.target(env)?;
         console.note(&format!("connecting to {target}"));
+
         let scope = if flags.schemas.is_empty() {
             Scope::Only
         } else {
@@ -96,12 +101,14 @@ impl Connect {
         let services = services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
         profile.schema = Some(self.choose_schema(services)?);
         profile.environment = self.choose_environment(&profile.connection)?;
+
         let (file, is_default) = save(&profile, env)?;
         let overview = if is_default {
             command!("overview")
         } else {
             command!("overview --profile {}", profile.name)
         };
+
         console.emit(
             &KIND,
             &[Saved {
@@ -113,9 +120,11 @@ impl Connect {
             None,
             &Summary::new(),
         )?;
+
         if console.layout().is_for_people() {
             console.suggest(&format!("see what needs attention: {}", overview.line()));
         }
+
         Ok(ExitStatus::Ok)
     }
 
@@ -127,14 +136,17 @@ impl Connect {
                 .as_ref()
                 .is_none_or(|name| name.eq_ignore_ascii_case(&one.name))
         });
+
         // A skipped string may be the one that the service really uses.
         found
             .skipped
             .iter()
             .for_each(|error| console.note(&format!("skipped: {}", error.with_causes())));
+
         if self.yes && candidates.iter().any(|one| one.is_effective) {
             candidates.retain(|one| one.is_effective);
         }
+
         let labels: Vec<String> = candidates
             .iter()
             .map(|one| format!("{} in {} ({})", one.name, one.place, one.server))
@@ -146,6 +158,7 @@ impl Connect {
                     .as_ref()
                     .map(|name| format!(" named {name}"))
                     .unwrap_or_default();
+
                 return Err(Error::new(
                     ExitStatus::Empty,
                     format!(
@@ -171,6 +184,7 @@ impl Connect {
             }
             _ => ui::choose("Connection string", &labels)?,
         };
+
         Ok(candidates.swap_remove(chosen))
     }
 
@@ -186,6 +200,7 @@ impl Connect {
             }
             _ => ui::choose("Service", &services)?,
         };
+
         Ok(services.swap_remove(chosen))
     }
 
@@ -199,6 +214,7 @@ impl Connect {
                 guess,
             )?,
         };
+
         Ok(is_production.then(|| "production".to_owned()))
     }
 }
@@ -212,6 +228,7 @@ fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<V
     let runtime = runtime.map_err(|error| {
         Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
     })?;
+
     let mut store = Store::new(
         target.clone(),
         Limits {
@@ -221,6 +238,7 @@ fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<V
         },
         scope,
     );
+
     runtime.block_on(async {
         let found = store
             .read_bare(async |tx| Ok(tx.capabilities().clone()))
@@ -235,6 +253,7 @@ fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<V
                 .read(async |tx| Ok(vec![tx.capabilities().service.clone()]))
                 .await
         };
+
         store.close().await;
         services
     })
@@ -244,12 +263,14 @@ fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<V
 fn save(profile: &NewProfile, env: &Env) -> Result<(String, bool)> {
     let configuration = profile.added_to_configuration(env)?;
     let path = &configuration.path;
+
     // If this fails, creating the file reports why.
     let _ = path.parent().map(std::fs::create_dir_all);
     let mut file = Destination::create(path, true)?;
     if let Ok(existing) = path.metadata() {
         file.set_permissions(existing.permissions())?;
     }
+
     file.write(&configuration.text)?;
     file.finish()?;
     Ok((env.display(path), configuration.is_default))

@@ -12,6 +12,7 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     if needs_all_rows(context) || !(context.globals.output.quick || for_people) {
         return Ok(());
     }
+
     let rows = match context
         .env
         .var("WHIZBANG_QUICK_ROWS")
@@ -44,6 +45,7 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
     let would_help = context.store.depth() == Depth::Complete
         && !context.globals.output.quick
         && !needs_all_rows(context);
+
     match error.status() {
         ExitStatus::Timeout if would_help => error.hint(
             "for very large tables, use `--quick` to read only some rows and report what was \

@@ -126,6 +126,7 @@ pub fn print(
             .flat_map(|(_, histogram)| &histogram.groups)
     };
     let greatest = shown().map(|group| group.count).max().unwrap_or(0);
+
     let first = histograms.iter().find_map(|(service, histogram)| {
         let key = histogram
             .groups
@@ -133,6 +134,7 @@ pub fn print(
             .find_map(|group| group.key.clone())?;
         Some((service.clone(), key))
     });
+
     let (shown_groups, shown_rows) = shown().fold((0, 0), |(groups, rows), group| {
         (groups + 1, rows + group.count)
     });
@@ -153,6 +155,7 @@ pub fn print(
         })
         .collect();
     let status = context.emit(kind, &rows, &summary)?;
+
     if shown_groups < groups {
         context.console.mention_more_groups(format!(
             "{} (rows: {})",
@@ -160,19 +163,23 @@ pub fn print(
             total - shown_rows
         ));
     }
+
     if let Some(count) = without_tenant {
         context.console.note(&format!(
             "`-` stands for {} with an unknown tenant",
             counted(count, "message", "messages")
         ));
     }
+
     if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
         context.console.note(note);
     }
+
     filter
         .local_times()
         .iter()
         .for_each(|note| context.console.note(note));
+
     if let ((list, Some(flag)), Some((service, key))) = (list, first) {
         // `--where` takes its path and value as a single argument.
         let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
@@ -182,6 +189,7 @@ pub fn print(
         let command = Command::new(format!("{list} {condition}")).of(service.as_str());
         next_steps::print(context.console, &[("list one group", command)]);
     }
+
     Ok(status)
 }
 

@@ -30,11 +30,13 @@ pub async fn judged_rows(
     if !wanted {
         return Ok(vec![Judged::default(); rows.len()]);
     }
+
     let mut subjects: Vec<Subject<'_>> = rows.iter().map(|row| Subject::of_row(row, tx)).collect();
     let judgements = judge(tx, &filter.judge, &mut subjects).await?;
     let repeats = subjects
         .iter()
         .map(|subject| filter.judge.repeats(&subject.case));
+
     Ok(judgements
         .into_iter()
         .zip(repeats)
@@ -52,10 +54,12 @@ pub async fn judged_letters(
     if !wanted {
         return Ok(vec![None; letters.len()]);
     }
+
     let read = letters.iter().filter_map(Decoded::as_read);
     let mut subjects: Vec<Subject<'_>> =
         read.map(|letter| Subject::of_letter(letter, tx)).collect();
     let mut judgements = judge(tx, &filter.judge, &mut subjects).await?.into_iter();
+
     Ok(letters
         .iter()
         .map(|letter| letter.as_read().and_then(|_| judgements.next().flatten()))

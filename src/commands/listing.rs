@@ -154,6 +154,7 @@ pub async fn run<L: List>(
         .map_err(|error| {
             Error::usage(error.to_string()).hint("use a cursor printed by this same list")
         })?;
+
     if after
         .as_ref()
         .is_some_and(|(place, _)| !list.in_order(place))
@@ -163,8 +164,10 @@ pub async fn run<L: List>(
                 .hint("use the same --sort as for the previous page"),
         );
     }
+
     let shown = context.console.layout().shown(list.kind())?;
     let prefix = context.cursor_prefix();
+
     // The first page is fetched before the report begins, so that the server's clock is known.
     let mut portion = flags.limit.min(CHUNK);
     let mut rows = fetch(
@@ -176,6 +179,7 @@ pub async fn run<L: List>(
         &shown,
     )
     .await?;
+
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
@@ -189,11 +193,13 @@ pub async fn run<L: List>(
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
             portion = (portion * 8).min(LARGEST_PORTION);
         }
+
         for (service, row) in rows {
             if list.keep(&row) && writer.count() == flags.limit {
                 next = after.map(|(key, service)| Cursor::encode(&key, &service).to_string());
                 break 'pages;
             }
+
             let (key, owner) = &*after.insert((list.key(&row), format!("{prefix}{service}")));
             if !list.keep(&row) {
                 continue;
@@ -201,6 +207,7 @@ pub async fn run<L: List>(
             if writer.count() == 0 {
                 steps = list.next_steps(&row, &service);
             }
+
             list.note_shown(&row);
             writer.place(key, owner);
             let known = list.known(&row);
@@ -211,13 +218,17 @@ pub async fn run<L: List>(
                     writer.cells(placeholder(list.kind(), &odd, &service, known))
                 }
             };
+
             written.map_err(output_failure)?;
         }
+
         if last_page {
             break;
         }
+
         rows = fetch(store, list, after.as_ref(), &prefix, portion, &shown).await?;
     }
+
     let page = Page {
         limit: flags.limit,
         count: writer.count(),
@@ -226,15 +237,19 @@ pub async fn run<L: List>(
     writer
         .finish(Some(&page), &with_left_out(list.summary(), store))
         .map_err(output_failure)?;
+
     for warning in odd_rows {
         console.warn(&warning);
     }
+
     for note in list.notes() {
         console.note(&note);
     }
+
     if let Some(note) = list.note_when_empty().filter(|_| page.count == 0) {
         console.note(note);
     }
+
     console.offer_next(&page);
     next_steps::print(console, &steps);
     Ok(flags.status(context, page.count))
@@ -280,6 +295,7 @@ pub fn placeholder<R>(
             None => Cell::None,
         },
     };
+
     kind.columns
         .iter()
         .map(|field| cell(&field.column))
@@ -304,8 +320,10 @@ async fn fetch<L: List>(
         let rows = store
             .read_bare(async |tx| list.page(tx, after.as_ref(), wanted, shown).await)
             .await?;
+
         return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
     }
+
     let pages = store
         .read_each(async |tx| {
             let service = list.home(tx.capabilities());
@@ -314,6 +332,7 @@ async fn fetch<L: List>(
                 inclusive: format!("{prefix}{service}") > *last,
             });
             let rows = list.page(tx, after.as_ref(), wanted, shown).await?;
+
             Ok(rows
                 .into_iter()
                 .map(|row| (service.clone(), row))
@@ -321,6 +340,7 @@ async fn fetch<L: List>(
         })
         .await?;
     let mut rows: Vec<_> = pages.into_iter().flatten().collect();
+
     if store.scope().several() {
         rows.sort_by_cached_key(|(service, row)| (list.key(row), service.clone()));
         rows.dedup_by(|(service, row), (other, before)| {
@@ -328,5 +348,6 @@ async fn fetch<L: List>(
         });
         rows.truncate(usize::try_from(wanted).unwrap_or(usize::MAX));
     }
+
     Ok(rows)
 }

@@ -41,6 +41,7 @@ impl LookFlags {
             .reason
             .as_ref()
             .or(settings.reason.as_ref().map(|known| &known.value));
+
         ActionReason {
             reason: reason
                 .and_then(|text| line(text))
@@ -93,16 +94,19 @@ pub async fn record(
         Err(error) => Err(error),
     };
     let Err(error) = recorded else { return };
+
     // Without the `whizbang_operator` schema the default policy applies, which records views only
     // in production.
     if error.status() == ExitStatus::Schema && !context.settings.is_production() {
         return;
     }
+
     let hint = error
         .hints()
         .first()
         .map(|hint| format!("; {hint}"))
         .unwrap_or_default();
+
     context.console.warn(&format!(
         "this view was not recorded in the audit log: {}{hint}",
         error.with_causes()

@@ -34,21 +34,26 @@ impl Man {
                         .hint(format!("run {} to list all commands", command!("help all")))
                 })?;
             console.print(&page.text)?;
+
             return Ok(ExitStatus::Ok);
         };
+
         let failure = |cause| {
             let message = format!("could not write the manual pages to {}", folder.display());
             Error::new(ExitStatus::Failed, message).because(cause)
         };
         std::fs::create_dir_all(folder).map_err(failure)?;
+
         for page in &pages {
             std::fs::write(folder.join(&page.name), &page.text).map_err(failure)?;
         }
+
         console.note(&format!(
             "{} pages written to {}",
             pages.len(),
             folder.display()
         ));
+
         Ok(ExitStatus::Ok)
     }
 }
@@ -77,10 +82,12 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
     program.build();
     let mut pages = Vec::new();
     render(&program, &mut pages)?;
+
     if let Some(main) = pages.last_mut() {
         main.text.push_str(&exit_status());
         main.text.push_str(&environment());
     }
+
     pages.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(pages)
 }
@@ -93,16 +100,19 @@ fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
     {
         render(below, pages)?;
     }
+
     let bug = |cause: anyhow::Error| Error::bug("could not render a manual page").because(cause);
     let page = clap_mangen::Man::new(command.clone())
         .source(concat!("whizbang ", env!("CARGO_PKG_VERSION")));
     let mut text = Vec::new();
     page.render(&mut text).map_err(|error| bug(error.into()))?;
+
     let text = named_page(&String::from_utf8(text).map_err(|error| bug(error.into()))?);
     pages.push(Page {
         name: page.get_filename(),
         text,
     });
+
     Ok(())
 }
 
@@ -114,6 +124,7 @@ fn exit_status() -> String {
         section.text([bold((status as u8).to_string())]);
         section.text([roman(meaning)]);
     }
+
     section.control("PP", []);
     section.text([roman(
         "The check command is the exception. It always uses the monitoring plugin exit codes, even \

@@ -70,11 +70,13 @@ impl Metrics {
             up.into(),
         );
         exposition.append(&liveness);
+
         // Keep the old file. Its age reveals the problem, whereas missing metrics would go
         // unnoticed.
         if file.is_none() || up {
             write(context.console, file, &exposition)?;
         }
+
         status
     }
 
@@ -88,6 +90,7 @@ impl Metrics {
             depth::warn(context);
             collected
         });
+
         let mut all = Exposition::of(FAMILIES);
         let mut status = ExitStatus::Ok;
         for Answer {
@@ -101,10 +104,12 @@ impl Metrics {
                 &[("profile", &profile)],
                 (own == ExitStatus::Ok).into(),
             );
+
             if own != ExitStatus::Ok {
                 status = ExitStatus::Partial;
             }
         }
+
         fleet
             .failures()
             .for_each(|(profile, _)| all.count("whizbang_up", &[("profile", profile)], 0));
@@ -121,11 +126,13 @@ impl Metrics {
                     .hint("remove `--output`"),
             );
         }
+
         let file = self
             .textfile
             .as_deref()
             .map(|path| Destination::create(path, true))
             .transpose()?;
+
         if self
             .textfile
             .as_ref()
@@ -133,6 +140,7 @@ impl Metrics {
         {
             console.warn("the textfile collector only reads files ending in .prom");
         }
+
         Ok(file)
     }
 
@@ -142,6 +150,7 @@ impl Metrics {
         for vitals in Vitals::fetch(&mut context.store, &options).await? {
             services.push(self.fetch(&mut context.store, vitals).await);
         }
+
         // Two databases may each have a service of the same name.
         let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
         labels.push(("database", &context.settings.target.database.value));
@@ -151,12 +160,14 @@ impl Metrics {
             .iter()
             .for_each(|metrics| metrics.expose(&mut exposition, partial_view));
         exposition.comments.extend(depth::warning(context));
+
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!(
                 "some metrics were omitted: {}",
                 error.with_causes()
             ));
         }
+
         Ok((
             exposition,
             Vitals::status(services.iter().map(|metrics| &metrics.vitals)),
@@ -169,6 +180,7 @@ impl Metrics {
         if vitals.dead_letters.is_some() {
             types = vitals.ask(store, async |tx| self.types(tx).await).await;
         }
+
         let operations = vitals
             .ask(store, async |tx| activity::operations(tx).await)
             .await
@@ -177,6 +189,7 @@ impl Metrics {
             .ask(store, async |tx| findings::last_checks(tx).await)
             .await
             .unwrap_or_default();
+
         ServiceMetrics {
             vitals,
             types,
@@ -193,6 +206,7 @@ impl Metrics {
             statuses,
             ..DeadLetterFilter::default()
         };
+
         // The total comes with each row, so at least one row is needed.
         let limit = Some(self.types.max(1));
         dead_letter_counts::count(tx, &filter, CountBy::Type, limit, |counted| {
@@ -202,6 +216,7 @@ impl Metrics {
             named.extend(key.map(|key| (key, counted.count)));
         })
         .await?;
+
         named.truncate(usize::try_from(self.types).unwrap_or(usize::MAX));
         Ok((named, total))
     }
@@ -227,9 +242,11 @@ impl ServiceMetrics {
                 micros.div_euclid(1_000_000) as f64,
             );
         }
+
         for table in WorkTable::ALL {
             self.expose_table(out, table);
         }
+
         for finding in &vitals.findings {
             let state = match finding.state {
                 State::Ok => 0,
@@ -237,17 +254,20 @@ impl ServiceMetrics {
                 State::Critical => 2,
                 State::Unknown => 3,
             };
+
             out.count(
                 "whizbang_check_state",
                 &[service, ("check", finding.name)],
                 state,
             );
+
             let acknowledged = finding.acknowledged.is_some().into();
             out.count(
                 "whizbang_check_acknowledged",
                 &[service, ("check", finding.name)],
                 acknowledged,
             );
+
             for measured in &finding.measured {
                 if let Some(value) = measured.value.number().filter(|_| !finding.partial) {
                     let labels = [
@@ -259,9 +279,11 @@ impl ServiceMetrics {
                 }
             }
         }
+
         if partial_view || !vitals.parts.is_empty() {
             out.count("whizbang_partial", &[service], 1);
         }
+
         if let Some(totals) = &vitals.dead_letters {
             let counts = totals.by_status();
             for status in STATUSES {
@@ -269,12 +291,14 @@ impl ServiceMetrics {
                     .iter()
                     .find(|one| one.status == status)
                     .map_or(0, |one| one.count);
+
                 out.count(
                     "whizbang_dead_letters",
                     &[service, ("status", &status.to_string())],
                     count,
                 );
             }
+
             for (reason, count) in bounded_reasons(&totals.unrecovered_by_reason()) {
                 let labels = [service, ("reason", reason.as_str())];
                 out.count(
@@ -284,6 +308,7 @@ impl ServiceMetrics {
                 );
             }
         }
+
         if let Some((named, total)) = &self.types {
             for (name, count) in named {
                 out.count(
@@ -292,6 +317,7 @@ impl ServiceMetrics {
                     *count,
                 );
             }
+
             let other = total - named.iter().map(|(_, count)| count).sum::<i64>();
             out.count(
                 "whizbang_unrecovered_dead_letters_by_type",
@@ -299,10 +325,12 @@ impl ServiceMetrics {
                 other,
             );
         }
+
         if let Some((live, gone)) = vitals.instances() {
             out.count("whizbang_instances", &[service, ("state", "live")], live);
             out.count("whizbang_instances", &[service, ("state", "gone")], gone);
         }
+
         if let Some(latest) = self
             .checks
             .iter()
@@ -323,8 +351,10 @@ impl ServiceMetrics {
                 open - critical,
             );
             let name = "whizbang_invariants_checked_timestamp_seconds";
+
             out.add(name, &[service], latest.div_euclid(1_000_000) as f64);
         }
+
         if let Some(operations) = &self.operations {
             expose_operations(out, service, operations);
         }
@@ -336,6 +366,7 @@ impl ServiceMetrics {
             ("service", vitals.service.as_str()),
             ("table", table.name()),
         ];
+
         if let Some(states) = vitals.table(table) {
             for (state, name) in STATES {
                 // Only the outbox has rows that wait for the coalesce worker.
@@ -348,17 +379,20 @@ impl ServiceMetrics {
                     );
                 }
             }
+
             out.count("whizbang_failed_work_rows", &labels, states.failed);
             out.count("whizbang_poison_candidates", &labels, states.poison);
             if let Some(age) = age(vitals.now, vitals.oldest_waiting(table)) {
                 out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
             }
         }
+
         // Omit counts that are incomplete.
         let survey = vitals
             .streams
             .as_ref()
             .and_then(|streams| streams.surveys.get(&table));
+
         if let Some(survey) = survey.filter(|survey| !survey.partial) {
             if table != WorkTable::Inbox {
                 out.count("whizbang_blocked_streams", &labels, survey.blocked);
@@ -401,9 +435,11 @@ fn expose_operations(
             .map(|known| known.name())
             .find(|known| *known == action)
     };
+
     let mut open = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
+
     // Prometheus sees no increase in a counter that first appears with a value above 0.
     for action in Action::ALL
         .iter()
@@ -413,6 +449,7 @@ fn expose_operations(
         ended.extend(ENDED.map(|state| ((action, state), 0)));
         items.extend(RESULTS.map(|result| ((action, result), 0)));
     }
+
     for one in operations {
         let action = known(&one.action).unwrap_or(OTHER);
         match ENDED.iter().find(|state| **state == one.state) {
@@ -426,6 +463,7 @@ fn expose_operations(
             }
         }
     }
+
     out.count("whizbang_open_operations", &[service], open);
     for ((action, state), count) in ended {
         out.count(
@@ -434,6 +472,7 @@ fn expose_operations(
             count,
         );
     }
+
     for ((action, result), count) in items {
         out.count(
             "whizbang_operation_items_total",

@@ -62,6 +62,7 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
             })
         })
         .collect();
+
     needs.sort_by_key(|Need { finding, .. }| {
         let urgency = URGENCY.iter().position(|name| *name == finding.name);
         (
@@ -97,6 +98,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
             ""
         };
         let letters = counted(count, "dead letter", "dead letters");
+
         Postponed {
             check: "dead-letters",
             acknowledged: false,
@@ -104,6 +106,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
             command: of(command!("dlq list --status held-by-operator")),
         }
     });
+
     let acknowledged = vitals.findings.iter().filter_map(|finding| {
         let (by, known) = finding.acknowledged.as_ref()?;
         let (text, command) = match &finding.need {
@@ -112,6 +115,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
         };
         let until = known.until.relative_to(vitals.now);
         let text = format!("{text} (acknowledged by {}, expires {until})", by.actor);
+
         Some(Postponed {
             check: finding.name,
             acknowledged: true,
@@ -119,6 +123,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
             command: of(Command::new(command)),
         })
     });
+
     held.into_iter().chain(acknowledged).collect()
 }
 
@@ -128,6 +133,7 @@ pub(super) fn automatic(vitals: &Vitals) -> Option<String> {
         .circumstances
         .as_ref()
         .filter(|circumstances| circumstances.standstill().is_none())?;
+
     let streams = vitals
         .survey()
         .map_or(0, |survey| survey.streams.by_themselves());
@@ -148,6 +154,7 @@ pub(super) fn automatic(vitals: &Vitals) -> Option<String> {
     } else {
         "at least "
     };
+
     (!parts.is_empty()).then(|| {
         format!(
             "{at_least}{} will be retried automatically",
@@ -181,6 +188,7 @@ pub(super) fn rows(findings: &[Finding]) -> Rows {
         command,
         remedy: finding.need.as_ref().and_then(|need| need.remedy.clone()),
     };
+
     let needs = needs(findings);
     let unknown = unknown(findings)
         .chain(not_applicable(findings))
@@ -192,6 +200,7 @@ pub(super) fn rows(findings: &[Finding]) -> Rows {
     let needs = needs
         .into_iter()
         .map(|need| row(need.finding, need.text, need.command));
+
     Rows::of(COLUMNS, needs.chain(unknown))
 }
 

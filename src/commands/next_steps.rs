@@ -11,12 +11,14 @@ pub fn print(console: &mut Console, steps: &[Step]) {
     if !console.layout().is_for_people() {
         return;
     }
+
     let width = steps
         .iter()
         .map(|(label, _)| label.len())
         .max()
         .unwrap_or_default()
         + 1;
+
     for (label, command) in steps {
         console.suggest(&format!(
             "{:width$} {}",

@@ -14,6 +14,7 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let found = context
         .store
         .read_each(async |tx| {
@@ -23,6 +24,7 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
             ))
         })
         .await?;
+
     let mut sentences = BTreeMap::new();
     for (service, others) in found {
         for (id, other) in others {
@@ -31,6 +33,7 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
                 .or_insert_with(|| other.sentence(id, &service));
         }
     }
+
     Ok(sentences)
 }
 

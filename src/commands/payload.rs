@@ -85,6 +85,7 @@ impl Payload {
         if self.raw {
             return RawValue::from_string(text.clone()).map_or(Cell::Text(text), Cell::Raw);
         }
+
         match serde_json::from_str::<Value>(&text) {
             Ok(mut value) => {
                 self.redactor.redact(&mut value);

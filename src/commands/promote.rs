@@ -70,17 +70,20 @@ impl Promote {
                 ),
             );
         }
+
         let fate = match (self.give_up, self.let_service_recover) {
             (true, _) => Fate::GiveUp,
             (_, true) => Fate::Service,
             _ => Fate::Hold,
         };
+
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
             context.console.warn(
                 "`--failure-reason` sets the reason on the new dead letters; to filter rows by \
                  reason, use `--failed-with`",
             );
         }
+
         let author = Author::of(context, Action::Promote, &self.change)?;
         let failure_reason = self.failure_reason;
         let max_attempts = self.max_attempts;
@@ -92,6 +95,7 @@ impl Promote {
             with_followers: self.with_followers,
         };
         let verb = Promoting::new(author, options, self.guards);
+
         if self.report && !context.console.layout().is_for_people() {
             return Err(
                 Error::usage("`--report` has no machine-readable output").hint(format!(
@@ -100,6 +104,7 @@ impl Promote {
                 )),
             );
         }
+
         let conclusion = if self.with_followers {
             self.selection
                 .run_with_followers(context, &verb, &self.change)
@@ -107,6 +112,7 @@ impl Promote {
         } else {
             self.selection.run(context, &verb, &self.change).await?
         };
+
         if let Some(operation) = conclusion.made.filter(|_| self.report) {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
@@ -116,6 +122,7 @@ impl Promote {
                 error.with_message(message)
             })?;
         }
+
         Ok(conclusion)
     }
 }

@@ -36,12 +36,14 @@ impl Replay {
         if self.reserve {
             self.selection.reserve();
         }
+
         let options = Options {
             table: self.selection.table(),
             skip_held: self.selection.is_filter_without_status(),
             ..self.options
         };
         let replay = Replaying::new(options, &context.settings)?;
+
         if self.follow && !context.console.layout().is_for_people() {
             return Err(
                 Error::usage("`--follow` has no machine-readable output").hint(format!(
@@ -50,6 +52,7 @@ impl Replay {
                 )),
             );
         }
+
         let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
         if let Some(operation) = conclusion.made.filter(|_| self.follow) {
             conclusion.status = worst([
@@ -57,6 +60,7 @@ impl Replay {
                 Watch::first_try(operation).run(context).await?,
             ]);
         }
+
         Ok(conclusion)
     }
 }

@@ -68,6 +68,7 @@ impl Undo {
             None => find_last(context).await?,
         };
         let found = find(context, id).await?;
+
         let earlier = |error: Error| match self.id {
             Some(_) => error,
             None => error.hint(format!(
@@ -84,16 +85,19 @@ impl Undo {
             actor = found.ran_by,
             reason = found.reason,
         );
+
         if is_older && self.change.yes {
             let error = Error::new(
                 ExitStatus::Declined,
                 "your last change was already undone; nothing was changed",
             );
+
             return Err(error.hint(format!(
                 "run {} to undo the previous change: {what}",
                 command!("undo {id}")
             )));
         }
+
         if is_older {
             context.console.warn(&format!(
                 "your last change was already undone, so this undoes an older one: {what}"
@@ -101,6 +105,7 @@ impl Undo {
         } else {
             context.console.note(&format!("undoing: {what}"))
         }
+
         context.store.aim_at(&found.service)?;
         let reset_attempts = self.reset_attempts;
         let max_attempts = self.max_attempts;
@@ -113,6 +118,7 @@ impl Undo {
             rerun: self.rerun,
             checks_earlier_letters: true,
         });
+
         let members = Members::DoneBy {
             operation: id,
             by_message: method.by_message(),
@@ -123,6 +129,7 @@ impl Undo {
         if let Some(previewed) = &mut conclusion.previewed {
             previewed.last_change = self.id.is_none().then_some(id);
         }
+
         Ok(conclusion)
     }
 }
@@ -132,6 +139,7 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
     let read = async |tx: &mut ReadTx<'_>| last_change(tx, &actor).await;
     let (last, unfinished) = context.store.read(read).await?;
+
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check`
     // reports that instead.
     if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
@@ -140,6 +148,7 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
             command!("operation resume {later}")
         ));
     }
+
     last.ok_or_else(|| {
         Error::not_found(format!("{actor} has no changes to undo here")).hint(format!(
             "find an operation with {}, then run {}",

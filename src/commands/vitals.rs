@@ -71,6 +71,7 @@ impl Vitals {
         if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
             circumstances.grouped.clone_from(&streams.grouped);
         }
+
         let dead_letters = match cache.dead_letters.get() {
             // It is not an error for a service to keep no dead letters.
             Err(error) if error.status() == ExitStatus::Schema => None,
@@ -80,6 +81,7 @@ impl Vitals {
         if nothing && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
+
         let parts = cache.parts.clone();
         let Round {
             service,
@@ -87,6 +89,7 @@ impl Vitals {
             findings,
             ..
         } = round;
+
         let mut vitals = Self {
             service,
             now,
@@ -111,6 +114,7 @@ impl Vitals {
         else {
             return;
         };
+
         let is_behind = |lane: &Blocked| {
             lane.place.table == table.wh_name()
                 && lane.oldest_follower_at.is_some_and(|first| first == since)
@@ -129,10 +133,12 @@ impl Vitals {
             _ if self.parts.contains(&Part::Outbox) => return,
             (None, _) => "the instances are not keeping up".to_owned(),
         };
+
         let needs = self
             .findings
             .iter_mut()
             .filter(|finding| finding.name == "oldest");
+
         needs
             .filter_map(|finding| finding.need.as_mut())
             .for_each(|need| need.text.push_str(&format!(": {why}")));

@@ -61,6 +61,7 @@ pub async fn create(server: &Server) -> Result<()> {
         "CREATE DATABASE shop_building TEMPLATE template0",
     )
     .await?;
+
     let mut connection = connect(server, building).await?;
     run(
         &mut connection,
@@ -70,11 +71,14 @@ pub async fn create(server: &Server) -> Result<()> {
     migrate::apply_whizbang(&mut connection, Shape::NEWEST).await?;
     migrate::apply(&mut connection).await?;
     run(&mut connection, "SET search_path = orders; BEGIN").await?;
+
     for file in STORY {
         run(&mut connection, file).await?;
     }
+
     run(&mut connection, "COMMIT; ANALYZE").await?;
     connection.close().await.map_err(failure)?;
+
     // Dropping or renaming a database waits only five seconds for sessions to end, which is too
     // short on a busy machine.
     let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity \
@@ -85,6 +89,7 @@ pub async fn create(server: &Server) -> Result<()> {
         "DROP DATABASE IF EXISTS shop WITH (FORCE)",
     )
     .await?;
+
     run(
         &mut maintenance,
         "ALTER DATABASE shop_building RENAME TO shop",
@@ -101,6 +106,7 @@ pub async fn keep_alive(server: &Server) -> Result<()> {
     if has_heartbeats(&mut watching).await? {
         return Ok(());
     }
+
     let mut beating = connect(server, DATABASE).await?;
     run(&mut beating, "SET application_name = 'heartbeats'").await?;
     let begun = async {
@@ -109,6 +115,7 @@ pub async fn keep_alive(server: &Server) -> Result<()> {
         }
         Ok(())
     };
+
     tokio::select! {
         ended = run(&mut beating, HEARTBEATS) => ended,
         begun = begun => begun,

@@ -105,12 +105,14 @@ impl Installation {
             Package::Server => manager.server,
             Package::Pooler => "pgbouncer",
         });
+
         let begin = || {
             by_sudo
                 .then_some("sudo")
                 .into_iter()
                 .chain([manager.program])
         };
+
         let refresh =
             (!manager.refresh.is_empty()).then(|| begin().chain(manager.refresh.iter().copied()));
         let install = begin().chain(manager.install.iter().copied()).chain(names);
@@ -120,6 +122,7 @@ impl Installation {
             .chain([install.collect()])
             .collect();
         let needs_root = manager.as_root && !is_root && !by_sudo;
+
         Some(Self {
             commands,
             path: path.to_owned(),
@@ -139,17 +142,20 @@ impl Installation {
                 )
                 .because(anyhow::Error::msg(why))
             };
+
             let run = || {
                 let (program, arguments) =
                     words.split_first().ok_or(io::ErrorKind::InvalidInput)?;
                 let mut command = Command::new(program);
                 command.args(arguments).env("PATH", &self.path);
+
                 if !io::stdin().is_terminal() {
                     // Nobody is there to answer a package's prompts.
                     command
                         .env("DEBIAN_FRONTEND", "noninteractive")
                         .stdin(Stdio::null());
                 }
+
                 command
                     .stdout(io::stderr().as_fd().try_clone_to_owned()?)
                     .status()
@@ -195,6 +201,7 @@ fn ensure_with<T>(
     if let Some(found) = find()? {
         return Ok(found);
     }
+
     let missing = packages.first().map_or("", |package| package.missing());
     let error = Error::new(ExitStatus::Unavailable, missing);
     let Some(installation) = installation else {
@@ -203,6 +210,7 @@ fn ensure_with<T>(
     if installation.needs_root {
         return Err(error.hint(format!("install them as root: {installation}")));
     }
+
     if !agree(&installation)? {
         return Err(error
             .hint(format!("install them: {installation}"))
@@ -210,6 +218,7 @@ fn ensure_with<T>(
                 "set {PERMISSION}=1 to let whizbang run these commands"
             )));
     }
+
     installation.run()?;
     find()?.ok_or_else(|| {
         Error::new(
@@ -306,6 +315,7 @@ mod tests {
             (error.status(), machine.called().as_str()),
             (ExitStatus::Unavailable, "")
         );
+
         let command =
             "sudo apt-get update && sudo apt-get install -y --no-install-recommends postgresql";
         assert!(error.hints()[0].ends_with(command), "{:?}", error.hints());

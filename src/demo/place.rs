@@ -40,6 +40,7 @@ impl DemoPaths {
         } else {
             PathBuf::from(FOLDER_FOR_ROOT)
         };
+
         Ok(Self { config, folder })
     }
 
@@ -55,6 +56,7 @@ impl DemoPaths {
              [profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\n\
              environment = \"demo\"\n\n{SAGAS}"
         );
+
         self.config
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
@@ -85,6 +87,7 @@ impl DemoPaths {
             .chain([fs::remove_dir_all(self.folder.join("data"))])
             .try_for_each(absent_is_fine)
             .map_err(|error| self.failure(error))?;
+
         // This fails, as intended, if the folder contains other files.
         let _ = fs::remove_dir(&self.folder);
         Ok(())
@@ -128,16 +131,19 @@ mod tests {
         fs::create_dir_all(folder.join("data/base")).unwrap();
         fs::write(folder.join("server.log"), "").unwrap();
         fs::write(folder.join("notes.txt"), "mine").unwrap();
+
         let place = DemoPaths {
             config: folder.join("config.toml"),
             folder: folder.clone(),
         };
         place.delete_data().unwrap();
+
         let left: Vec<_> = fs::read_dir(&folder)
             .unwrap()
             .map(|entry| entry.unwrap().file_name())
             .collect();
         assert_eq!(left, ["notes.txt"]);
+
         fs::remove_file(folder.join("notes.txt")).unwrap();
         place.delete_data().unwrap();
         assert!(!folder.exists());

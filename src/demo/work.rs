@@ -104,6 +104,7 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
                     Err(error) => return Err(failure(error)),
                 }
             }
+
             if tally == before {
                 if matches!(until, Until::Idle(_)) && !hindered {
                     break;
@@ -113,6 +114,7 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
         }
         Ok(())
     };
+
     match timeout(until.most() + PATIENCE, working).await {
         Ok(ended) => ended.map(|()| tally),
         Err(_) => Err(Error::new(
@@ -130,6 +132,7 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
             .fetch_all(&mut connection)
             .await
             .map_err(failure)?;
+
     for instance in registered {
         let mut worker = Worker::new(
             connect(server).await?,
@@ -142,6 +145,7 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
         worker.run_length = BATCH_SIZE;
         workers.push(worker);
     }
+
     Ok(workers)
 }
 
@@ -187,6 +191,7 @@ async fn finish(
         .await?;
     let given_up = worker.past_cap(table, ids).await?;
     let mut good = Vec::new();
+
     for message in claimed {
         match &message.error {
             error if given_up.contains(&message.id) => {
@@ -206,6 +211,7 @@ async fn finish(
             _ => good.push(message),
         }
     }
+
     let wanted: Vec<Uuid> = good.iter().map(|message| message.id).collect();
     let done = worker.complete(table, &wanted).await?;
     for message in good.iter().filter(|message| done.contains(&message.id)) {
@@ -213,6 +219,7 @@ async fn finish(
         tally.replayed += i64::from(message.replayed);
         tally.retried += i64::from(message.failed_before);
     }
+
     Ok(())
 }
 

@@ -112,6 +112,7 @@ impl Worker {
                     p_instance_rank => $2, p_active_instance_count => $3, p_max_streams => $5) WHERE $6 > 0"
             }
         };
+
         sqlx::query_scalar(sql)
             .bind(self.instance)
             .bind(rank)
@@ -133,6 +134,7 @@ impl Worker {
         .bind(self.instance)
         .fetch_one(&mut self.connection)
         .await?;
+
         Ok((row.try_get(0)?, row.try_get(1)?))
     }
 
@@ -149,11 +151,13 @@ impl Worker {
             WorkTable::Inbox => "SELECT process_inbox_failures($1, now())",
             WorkTable::Perspective => "SELECT process_perspective_event_failures($1, now())",
         };
+
         // Each era reads the keys that it knows.
         let report = json!([{
             "MessageId": id, "EventWorkId": id, "CompletedStatus": 1, "Error": error,
             "FailureReason": reason, "Reason": reason,
         }]);
+
         sqlx::query(sql)
             .bind(report)
             .execute(&mut self.connection)
@@ -199,6 +203,7 @@ impl Worker {
                  RETURNING event_work_id"
             }
         };
+
         sqlx::query_scalar(sql)
             .bind(ids)
             .bind(self.instance)
@@ -248,6 +253,7 @@ impl Worker {
                  WHERE event_work_id = ANY ($1) AND attempts > $2"
             }
         };
+
         sqlx::query_scalar(sql)
             .bind(ids)
             .bind(CAP)
@@ -269,6 +275,7 @@ impl Worker {
                 .fetch_all(&mut self.connection)
                 .await?;
         let mut recovered = Vec::new();
+
         for id in due {
             let answer: Option<bool> = sqlx::query_scalar(sql)
                 .bind(id)
@@ -276,11 +283,13 @@ impl Worker {
                 .await?;
             recovered.push((id, answer == Some(true)));
         }
+
         if self.shape >= Shape::D {
             sqlx::query("SELECT ring_doorbells()")
                 .execute(&mut self.connection)
                 .await?;
         }
+
         Ok(recovered)
     }
 }

@@ -87,6 +87,7 @@ impl Alert {
             (false, true) => Some(Event::Resolved),
             (false, false) => self.problems.iter().any(is_worse).then_some(Event::Worse),
         };
+
         let remembered = |problem: &Problem| {
             let (state, count) = match posted(problem) {
                 // An unknown result is no improvement.
@@ -99,8 +100,10 @@ impl Alert {
                 }
                 _ => (problem.state, problem.count),
             };
+
             Some((problem.key.clone()?, (state.word().to_owned(), count)))
         };
+
         (
             event,
             Posted {
@@ -134,6 +137,7 @@ mod tests {
     fn the_same_trouble_posts_once_again_if_worse_and_once_when_it_clears() {
         use State::{Critical, Unknown, Warning};
         type Problems = &'static [(&'static str, State, i64)];
+
         let runs: [(Problems, Option<Event>); 15] = [
             (&[], None),
             (&[("a", Warning, 10)], Some(Event::Problem)),
@@ -154,6 +158,7 @@ mod tests {
             (&[], Some(Event::Resolved)),
             (&[], None),
         ];
+
         let mut posted = Posted::default();
         for (number, (found, expected)) in runs.into_iter().enumerate() {
             let problem = |&(key, state, count): &(&str, State, i64)| Problem {
@@ -163,6 +168,7 @@ mod tests {
                 text: String::new(),
                 command: None,
             };
+
             let (event, next) = Alert {
                 problems: found.iter().map(problem).collect(),
                 ..Alert::default()

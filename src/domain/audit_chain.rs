@@ -85,17 +85,20 @@ impl Chain {
         if link.previous_hash != self.hash {
             return Err((link.sequence, Break::PreviousHash));
         }
+
         let mut hasher = Sha256::new();
         hasher.update(link.previous_hash);
         hasher.update(link.sequence.to_string());
         hasher.update(b"\n");
         hasher.update(link.body);
+
         if hasher.finalize()[..] != *link.hash {
             return Err((link.sequence, Break::Hash));
         }
         if serde_json::from_str::<serde::de::IgnoredAny>(link.body).is_err() {
             return Err((link.sequence, Break::Body));
         }
+
         self.sequence = link.sequence;
         self.hash = link.hash.to_vec();
         Ok(())
@@ -147,6 +150,7 @@ mod tests {
                 hash,
             })?;
         }
+
         chain.finish(end.0, end.1)
     }
 

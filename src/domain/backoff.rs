@@ -51,6 +51,7 @@ pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now:
     if scheduled_for == Instant::Infinity {
         return Wait::Parked;
     }
+
     let delay = delay(attempts);
     let failed_at = scheduled_for.saturating_sub(delay);
     if failed && failed_at <= now {
@@ -120,6 +121,7 @@ pub fn dies_in(
         .map(|count| delay(count).as_secs())
         .sum();
     let settled = u64::try_from(last - next.max(SETTLED_AT) + 1).unwrap_or_default();
+
     Some(wait.saturating_add(Duration::from_secs(
         growing + settled * BASE_SECONDS * MAX_FACTOR,
     )))
@@ -172,15 +174,18 @@ mod tests {
     fn death_comes_after_the_remaining_delays() {
         let dies =
             |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
+
         // At the cap, the next claim dead-letters the row as soon as it is due.
         assert_eq!(dies(WorkTable::Inbox, 10, None), Some(secs(0)));
         assert_eq!(
             dies(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))),
             Some(secs(100))
         );
+
         // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
         assert_eq!(dies(WorkTable::Inbox, 9, None), Some(secs(300)));
         assert_eq!(dies(WorkTable::Outbox, 9, None), Some(secs(0)));
+
         // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five
         // minutes each.
         assert_eq!(
@@ -202,6 +207,7 @@ mod tests {
         assert_eq!(explain(2, true, Some(Instant::Infinity), NOW), Wait::Parked);
         assert_eq!(explain(2, true, at(121), NOW), Wait::Planned);
         assert_eq!(explain(0, false, at(10), NOW), Wait::Planned);
+
         let wait = explain(4, true, at(180), NOW);
         assert_eq!(
             wait,

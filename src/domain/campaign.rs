@@ -93,6 +93,7 @@ impl Cohort {
                  messages itself"
             }
         };
+
         Some(format!("{what}; see {}", command!("dlq campaigns")))
     }
 
@@ -102,6 +103,7 @@ impl Cohort {
         let Some(campaign) = campaign else {
             return "held; the service will retry a sample when a new build starts".to_owned();
         };
+
         let Campaign {
             probes,
             succeeded,
@@ -110,6 +112,7 @@ impl Cohort {
             ..
         } = campaign;
         let counted = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
+
         match campaign.verdict {
             CampaignVerdict::Pending => format!("retrying a sample: {counted} so far"),
             CampaignVerdict::Pass if *held > 0 => {

@@ -252,6 +252,7 @@ impl<F> Planned<F> {
             effect,
             facts,
         } = self;
+
         Planned {
             named,
             target,
@@ -406,6 +407,7 @@ impl Tally {
                 .filter(|outcome| outcome.result == result)
                 .count() as u64
         };
+
         Self {
             done: count(ItemResult::Done),
             skipped: count(ItemResult::Skipped),

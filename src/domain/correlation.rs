@@ -25,6 +25,7 @@ impl Correlation {
                 format!("%{byte:02X}")
             }
         };
+
         let mut url = template.to_owned();
         for (placeholder, is_trace) in Self::PLACEHOLDERS.into_iter().zip([true, false]) {
             if url.contains(placeholder) {
@@ -35,6 +36,7 @@ impl Correlation {
                 url = url.replace(placeholder, &id.bytes().map(encoded).collect::<String>());
             }
         }
+
         Some(url)
     }
 
@@ -83,10 +85,12 @@ impl Correlation {
             "traceparent" => (text.split('-').nth(1).filter(|id| id.len() == 32)?, true),
             _ => return None,
         };
+
         // An id of zeros means "not set", and would tie unrelated messages together.
         if id.chars().all(|c| matches!(c, '0' | '-')) {
             return None;
         }
+
         let is_hex = id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
         Some(Self {
             id: if is_hex {

@@ -117,6 +117,7 @@ impl Next {
         if recovered || status == RecoveryStatus::RECOVERED {
             return Self::Done;
         }
+
         match (status, disposition) {
             (RecoveryStatus::GIVEN_UP, _) => Self::GivenUp,
             // The message is queued and will run, whatever the disposition.

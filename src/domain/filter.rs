@@ -116,6 +116,7 @@ impl MessageFilter {
             stream_ids,
             ..
         } = self;
+
         !(failure_reasons.is_empty()
             && message_types.is_empty()
             && destinations.is_empty()
@@ -180,6 +181,7 @@ impl FromStr for Attempts {
         if number < 0 {
             return Err(wrong());
         }
+
         let (least, most) = match &text[..text.len() - digits.len()] {
             "" | "=" => (Some(number), Some(number)),
             ">=" => (Some(number), None),
@@ -188,6 +190,7 @@ impl FromStr for Attempts {
             "<" => (None, Some(number - 1)),
             _ => return Err(wrong()),
         };
+
         Ok(Self { least, most })
     }
 }
@@ -209,6 +212,7 @@ mod tests {
         assert_eq!(read("<=3"), Ok((None, Some(3))));
         assert_eq!(read("<3"), Ok((None, Some(2))));
         assert_eq!(read(">2147483647"), Ok((Some(i32::MAX), None)));
+
         for wrong in [
             "",
             ">",

@@ -62,6 +62,7 @@ pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<
     let Some(own) = line.iter().find(|row| row.message_id == id) else {
         return Vec::new();
     };
+
     // Rows that share a place are claimed in the order of their ids.
     let order = |row: &QueuedRow| (row.place, row.message_id);
     let follows = |row: &&QueuedRow| row.shares_line(own) && row.waiting && order(row) > order(own);
@@ -72,6 +73,7 @@ pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<
         .map(order)
         .collect();
     rows.sort_unstable();
+
     rows.into_iter().map(|(_, id)| id).collect()
 }
 
@@ -88,12 +90,14 @@ pub fn behind(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Option<Row
         row.blocks && last.is_some_and(|last| row.place < last || row.waiting && row.place == last)
     };
     let rest = || others().filter(keeps_any);
+
     // Whatever is behind the first other blocker keeps waiting for that one.
     let first = rest().min_by_key(|row| (row.place, row.message_id));
     let next_blocker = first.map(|row| row.place);
     let freed = followers()
         .filter(|row| row.due && !row.blocks && next_blocker.is_none_or(|place| row.place <= place))
         .count();
+
     Some(RowsBehind {
         rows: followers().count() as u64,
         freed: if own.blocks { freed as u64 } else { 0 },
@@ -180,6 +184,7 @@ mod tests {
                 rest: rest(1, 1)
             }
         );
+
         let line = [row(1, true), row(2, true), row(3, true)];
         assert_eq!(
             of(&line, 1).rest,

@@ -54,6 +54,7 @@ impl Tally {
             self.groups.insert(group.key.clone(), group);
             return;
         };
+
         known.count += group.count;
         known.needs_decision = known
             .needs_decision
@@ -61,6 +62,7 @@ impl Tally {
             .map(|(known, more)| known + more);
         known.oldest = [known.oldest, group.oldest].into_iter().flatten().min();
         known.newest = known.newest.max(group.newest);
+
         known.example = known.example.take().or(group.example);
     }
 
@@ -73,6 +75,7 @@ impl Tally {
             Order::Ascending => groups.sort_by_key(number),
             Order::Descending => groups.sort_by_key(|group| Reverse(number(group))),
         }
+
         let total = groups.iter().map(|group| group.count).sum();
         let group_count = i64::try_from(groups.len()).unwrap_or(i64::MAX);
         groups.truncate(limit);
@@ -156,6 +159,7 @@ mod tests {
         tally.add(group("a", 2, 10));
         tally.add(group("b", 4, 5));
         tally.add(group("a", 1, 99));
+
         let histogram = tally.histogram(Order::MostFirst, 1);
         assert_eq!(
             (
@@ -173,6 +177,7 @@ mod tests {
         let mut tally = Tally::default();
         tally.add(group("a", 2, 10));
         tally.add(group("a", 1, 99));
+
         let group = &tally.histogram(Order::MostFirst, 9).groups[0];
         assert_eq!(
             group.newest.unwrap().since(group.oldest.unwrap()),
@@ -187,6 +192,7 @@ mod tests {
             for key in ["10", "9", "2"] {
                 tally.add(group(key, 1, 0));
             }
+
             let groups = tally.histogram(order, 9).groups;
             groups
                 .into_iter()

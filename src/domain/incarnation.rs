@@ -108,6 +108,7 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     } else {
         ("its scope, priority and position in the stream", "")
     };
+
     format!(
         "the service requeues due dead letters every {every} ({most}){rests}. A message requeued \
          this way loses {loses}, which `replay` preserves{except}"

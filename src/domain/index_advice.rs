@@ -89,6 +89,7 @@ impl RecommendedIndex {
                     .zip(wanted)
                     .all(|(column, wanted)| column == wanted)
         };
+
         index.table == self.table
             && (leads(self.columns) || leads(self.instead))
             && match &index.predicate {
@@ -110,6 +111,7 @@ impl RecommendedIndex {
         } else {
             ""
         };
+
         format!(
             "CREATE INDEX CONCURRENTLY ON {relation} ({}){condition};",
             self.columns.join(", ")
@@ -139,6 +141,7 @@ mod tests {
             Some("(processed_at IS NULL)")
         )));
         assert!(!outbox.served_by(&index(&["stream_id", "scheduled_for"], None)));
+
         let scheduled = Some("((processed_at IS NULL) AND (scheduled_for IS NOT NULL))");
         assert!(!outbox.served_by(&index(&["stream_id", "created_at"], scheduled)));
         assert!(!outbox.served_by(&index(&["created_at", "stream_id"], None)));

@@ -124,6 +124,7 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
              `-`",
         );
     }
+
     BuiltIn::ALL
         .iter()
         .any(|known| known.name() == name)
@@ -251,6 +252,7 @@ impl BuiltIn {
             ),
             Self::InboxAboutToBeDeleted => ("promote", "keeps it permanently"),
         };
+
         format!("{} {effect}", command!("{command} {key}").of(service))
     }
 }
@@ -304,6 +306,7 @@ pub fn violations(
         let Some(key) = key else {
             return Err("its query returned a row with no saga_id or key".to_owned());
         };
+
         found.push(Violation {
             key,
             saga_id,
@@ -327,10 +330,12 @@ pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
                 "its query returned a key longer than {LONGEST_KEY} bytes"
             ));
         }
+
         let entry = by_key.entry(key).or_insert((None, Vec::new()));
         entry.0 = entry.0.take().or(saga_id);
         entry.1.push(details);
     }
+
     Ok(by_key
         .into_iter()
         .map(|(key, (saga_id, mut details))| {
@@ -341,6 +346,7 @@ pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
             } else {
                 Value::Array(details)
             };
+
             Violation {
                 key,
                 saga_id,
@@ -372,6 +378,7 @@ mod tests {
             row(&[("saga_id", Some("7")), ("state", None)]),
         ])
         .unwrap();
+
         let keys: Vec<_> = found
             .iter()
             .map(|one| (one.key.as_str(), one.saga_id.as_deref()))
@@ -391,6 +398,7 @@ mod tests {
         ] {
             assert!(violations([row(columns)]).is_err(), "{columns:?}");
         }
+
         let long = "x".repeat(LONGEST_KEY + 1);
         assert!(violations([row(&[("key", Some(&long))])]).is_err());
     }
@@ -404,6 +412,7 @@ mod tests {
         let found = violations(rows.clone()).unwrap();
         assert_eq!(found.len(), 1);
         assert_eq!(found[0].details, json!([{"at": "a"}, {"at": "b"}]));
+
         let turned = violations(rows.into_iter().rev()).unwrap();
         assert_eq!(found[0].digest(), turned[0].digest());
         assert_ne!(
@@ -424,6 +433,7 @@ mod tests {
         ] {
             assert!(bad_name(name).is_some(), "{name}");
         }
+
         assert_eq!(bad_name("no-double_capture.v2"), None);
     }
 }

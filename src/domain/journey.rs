@@ -120,6 +120,7 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) ->
             })
             .collect();
         let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
+
         for (at, visit) in visits.iter().enumerate() {
             let is_sender = only_one_sender && visit.may_have_sent();
             steps.extend(visit.origin(is_sender));
@@ -133,6 +134,7 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) ->
             steps.extend(visit.publication(arrival));
             steps.extend(visit.receipt());
             steps.extend(visit.pending());
+
             // Services of era B share their dead letters, so each of them finds the same ones.
             let deaths = visit.deaths().into_iter();
             steps.extend(deaths.filter(|step| {
@@ -140,6 +142,7 @@ pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) ->
             }));
         }
     }
+
     steps.sort_by_key(|step| (step.position, step.stage));
     steps
 }
@@ -158,6 +161,7 @@ impl Evidence {
             .events
             .iter()
             .map(|event| (event.event_id, event.event_type.as_str()));
+
         dead.filter(|(_, name)| *name != "unknown")
             .chain(work)
             .chain(events)
@@ -228,6 +232,7 @@ impl Visit<'_> {
             .flatten()
             .filter(|(id, _)| *id == self.id)
             .map(|(_, time)| *time);
+
         seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at))
             .min()
     }
@@ -268,10 +273,12 @@ impl Visit<'_> {
         if self.arrived_by().is_some_and(|arrived| arrived <= first) {
             return None;
         }
+
         if self.died_in("wh_outbox") == Some(first) {
             // A dead letter does not record when its work row was created.
             return Some(self.step(Stage::Made, first).untimed());
         }
+
         Some(if is_sender || self.queued_by().is_some() {
             self.step(Stage::Made, first)
         } else {
@@ -289,6 +296,7 @@ impl Visit<'_> {
         if let Some(time) = kept.and_then(|row| row.processed_at) {
             return Some(self.step(Stage::Published, time));
         }
+
         let (time, profile) = arrival?;
         Some(
             self.step(Stage::Published, time)
@@ -303,6 +311,7 @@ impl Visit<'_> {
             .into_iter()
             .chain(self.died_in("wh_inbox"))
             .min()?;
+
         Some(Step {
             time: self.received_at().filter(|time| *time == first),
             detail: self
@@ -357,6 +366,7 @@ impl Visit<'_> {
                 .unwrap_or(letter.source_table.trim_start_matches("wh_"));
             let detail = format!("{place}: {}", error(letter.error_text.as_deref()));
             steps.push(step(Stage::Died, letter.dead_lettered_at).saying(detail));
+
             // The service also marks a discarded dead letter as recovered. Only the note tells them
             // apart.
             let note = row
@@ -364,6 +374,7 @@ impl Visit<'_> {
                 .as_deref()
                 .and_then(|notes| notes.lines().next_back());
             let detail = note.map(|note| format!("last note: {note}"));
+
             steps.extend(letter.recovered_at.map(|time| Step {
                 detail,
                 ..step(Stage::Recovered, time)

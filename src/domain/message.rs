@@ -32,6 +32,7 @@ pub fn at_most_once(metadata: &Value) -> Option<String> {
     if !once {
         return None;
     }
+
     match field("scheduleId")? {
         Value::Null => None,
         Value::String(id) => Some(id.clone()),
@@ -60,6 +61,7 @@ mod tests {
                 "{metadata}"
             );
         }
+
         let places = json!([{"scheduleId": "s-1"}, "odd", null, {"deliveryGuarantee": 1}]);
         assert_eq!(at_most_once(&places).as_deref(), Some("s-1"));
         assert_eq!(

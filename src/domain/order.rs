@@ -112,6 +112,7 @@ impl Position for DeadLetterPosition {
                 id,
             });
         }
+
         Some(Self {
             dead_lettered_at: None,
             id: Uuid::from_parts(parts)?,

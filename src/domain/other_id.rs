@@ -131,6 +131,7 @@ impl OtherId {
                 } else {
                     format!("listed in the audit log as a dead letter of message {message}")
                 };
+
                 format!(
                     "{id} is {what}; run {} to see what happened to it",
                     of(command!("message show {message}"))
@@ -147,6 +148,7 @@ impl OtherId {
                     .iter()
                     .map(|(perspective, item)| format!("{perspective} {item}"))
                     .collect();
+
                 format!(
                     "{id} is an event (projection items: {}); run {} to see its dead letters too",
                     items.join(", "),

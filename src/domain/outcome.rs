@@ -169,34 +169,41 @@ mod tests {
             may_be_deleted: true,
         };
         assert_eq!(all.fate(), (Fate::DeadAgain, Some(Evidence::DeadLetter)));
+
         let seen = OutcomeEvidence { dead: false, ..all };
         assert_eq!(seen.fate(), (Fate::Failing, Some(Evidence::Row)));
+
         let seen = OutcomeEvidence {
             failed: false,
             ..seen
         };
         assert_eq!(seen.fate(), (Fate::Waiting, Some(Evidence::Row)));
+
         let seen = OutcomeEvidence {
             waits: false,
             ..seen
         };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Row)));
+
         let seen = OutcomeEvidence {
             is_there: false,
             ..seen
         };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Event)));
+
         let seen = OutcomeEvidence {
             evidence: None,
             ..seen
         };
         assert_eq!(seen.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
+
         let seen = OutcomeEvidence {
             settled: false,
             ..seen
         };
         assert_eq!(seen.fate(), (Fate::MaybeDeleted, None));
         assert_eq!(OutcomeEvidence::default().fate(), (Fate::Settled, None));
+
         let asked = OutcomeEvidence {
             asked: Some(true),
             ..OutcomeEvidence::default()

@@ -14,6 +14,7 @@ pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
     if fits(USUAL) {
         return Some(USUAL);
     }
+
     // Each `hash - partition` is a multiple of the count, so the count divides their GCD.
     let divisor = streams.iter().fold(0, |divisor, (hash, partition)| {
         gcd(divisor, hash - partition)
@@ -43,6 +44,7 @@ mod tests {
             1_230_000_457,
             99_887_766,
         ];
+
         hashes
             .into_iter()
             .map(|hash| (hash, hash % count))

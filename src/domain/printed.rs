@@ -94,6 +94,7 @@ impl Connection {
             }
             _ => self.schemas.iter().map(String::as_str).collect(),
         };
+
         let secret = self.secret_url.then(|| " --database-url '..'".to_owned());
         let url = self
             .url
@@ -113,6 +114,7 @@ impl Connection {
             .into_iter()
             .map(|schema| format!(" --schema {}", quote(schema)));
         let partial_view = self.partial_view.then(|| " --partial-view".to_owned());
+
         url.into_iter()
             .chain(profile)
             .chain(schemas)
@@ -193,9 +195,11 @@ impl Command {
         if self.whole_fleet && connection.fleet.is_some() {
             connection.profile = None;
         }
+
         connection.profile = self.profile.clone().or(connection.profile);
         let mut line = CommandLine::default();
         line.push(&self.words);
+
         // The reason goes last, where it is easy to edit.
         line.insert_before("--reason", &connection.flags(self.service.as_deref()));
         let needs_reason =
@@ -203,6 +207,7 @@ impl Command {
         if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
             line.push("--reason '..'");
         }
+
         format!("{} {}", program(), line.text())
     }
 }
@@ -233,6 +238,7 @@ mod tests {
             "whizbang operation apply 1 --reason '..'"
         );
         assert_eq!(line("operation resume 1"), "whizbang operation resume 1");
+
         let id = 1;
         assert_eq!(
             format!("{} parks it", command!("park {id}")),
@@ -257,6 +263,7 @@ mod tests {
             ..Connection::default()
         };
         assert_eq!(one.flags(None), " --profile 'a b' --schema svc");
+
         let all = Connection {
             secret_url: true,
             all_schemas: true,

@@ -79,6 +79,7 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
         FailureReason::AWAITING_RESTORE => (3, MINUTE, EndState::Held),
         _ => (1, HOUR, EndState::Held),
     };
+
     RecoveryPolicy {
         max_attempts,
         cooldown: Duration::from_secs(cooldown),
@@ -159,6 +160,7 @@ impl PolicyStep {
                     EndState::Held => "holds it for review",
                     EndState::GivenUp => "gives it up permanently",
                 };
+
                 format!(
                     "the service will requeue it automatically{restored} (attempt {attempt} of {} \
                      for {reason}{pause}); if the last attempt fails, the service {end}",
@@ -175,6 +177,7 @@ impl PolicyStep {
                     1 => format!("its only retry for {reason} has been used"),
                     max => format!("all {max} retries for {reason} have been used"),
                 };
+
                 format!("the service {end}: {why}")
             }
         }
@@ -219,6 +222,7 @@ mod tests {
     #[test]
     fn the_policy_of_every_reason() {
         use EndState::{GivenUp, Held};
+
         for (reason, expected) in [
             (8, (3, 30, GivenUp)),
             (1, (3, 30, GivenUp)),
@@ -241,6 +245,7 @@ mod tests {
         ] {
             assert_eq!(numbers(reason), expected, "{reason}");
         }
+
         for reason in [0, 10, 11, 12, 13, 14, 15, 16, 19, 20, 21, 42, 99] {
             assert_eq!(numbers(reason), (1, 60, Held), "{reason}");
         }

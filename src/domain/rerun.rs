@@ -81,6 +81,7 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
     if let Some(purge) = evidence.stream.purge {
         return vec![purged(purge)];
     }
+
     // A row that is restored in place doesn't pass through the service's store, and fails no worse
     // than it did before.
     let futile = if route == Route::InPlace {
@@ -88,6 +89,7 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
     } else {
         closed_stream(evidence).or_else(|| body_gone(evidence))
     };
+
     [futile, completed(evidence), superseded(evidence, route)]
         .into_iter()
         .flatten()
@@ -143,6 +145,7 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         WorkTable::Inbox => (evidence.is_event && !evidence.is_stored) || evidence.awaits_restore,
         WorkTable::Perspective => false,
     };
+
     if let (true, Some(sealed_at)) = (is_appended, stream.sealed_at) {
         let message = format!(
             "its stream was sealed at {} and accepts no more events",
@@ -150,11 +153,13 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
         );
         return Some(Objection::new("stream-sealed", message));
     }
+
     let needs_events =
         is_appended || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored);
     if !needs_events || !stream.archived.unwrap_or(evidence.awaits_restore) {
         return None;
     }
+
     let restore_it = "restore the stream from the service's C# code first";
     Some(match &stream.restore {
         Some(Restore::Running) => Objection::new(
@@ -205,6 +210,7 @@ fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
     let message = format!(
         "the newer event {event_id} supersedes it, and running it would bring back the old state"
     );
+
     (!(waits && keeps_position))
         .then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
 }

@@ -119,6 +119,7 @@ impl Condition {
         if !self.exit.is_empty() && !self.exit.contains(&ran.exit) {
             return Ok(false);
         }
+
         if let Some(rows) = self.rows {
             let found = ran.rows.ok_or_else(|| {
                 format!(
@@ -130,6 +131,7 @@ impl Condition {
                 return Ok(false);
             }
         }
+
         for (key, comparison) in &self.summary {
             let found = ran
                 .summary
@@ -142,11 +144,13 @@ impl Condition {
                         .filter(|(_, value)| value.is_i64())
                         .map(|(key, _)| key.as_str())
                         .collect();
+
                     let known = if known.is_empty() {
                         "none".to_owned()
                     } else {
                         known.join(", ")
                     };
+
                     format!(
                         "the summary of step `{}` has no number named `{key}` (available: {known})",
                         self.step
@@ -156,6 +160,7 @@ impl Condition {
                 return Ok(false);
             }
         }
+
         Ok(true)
     }
 }
@@ -200,11 +205,13 @@ impl FromStr for Comparison {
             ("<", (true, false, false)),
             ("=", (false, true, false)),
         ];
+
         let text = text.trim();
         let (rest, allowed) = SIGNS
             .into_iter()
             .find_map(|(sign, allowed)| Some((text.strip_prefix(sign)?, allowed)))
             .unwrap_or((text, (false, true, false)));
+
         match rest.trim().parse() {
             Ok(number) => Ok(Self { allowed, number }),
             Err(_) => Err(format!(
@@ -246,11 +253,13 @@ pub fn exit_of(step: &Step, ran: &StepOutput) -> ExitStatus {
     if step.allows(ran) {
         return ExitStatus::Ok;
     }
+
     let exit = ran.exit;
     let ours = ExitStatus::ALL
         .into_iter()
         .map(|(status, _)| status)
         .find(|status| *status as u8 == exit);
+
     match ours {
         Some(status) if step.run.first().is_none_or(|word| word != "check") => status,
         _ => ExitStatus::Failed,
@@ -338,6 +347,7 @@ mod tests {
                 "{text}"
             );
         }
+
         for text in ["", ">", "5.0", "=>5", "a", "5 6", "<>5"] {
             assert!(text.parse::<Comparison>().is_err(), "{text}");
         }
@@ -351,6 +361,7 @@ mod tests {
             rows: Some(2),
             summary: summary.as_object().cloned().unwrap(),
         };
+
         for (condition, expected) in [
             (condition(&[], None, &[]), true),
             (condition(&[3, 0], None, &[]), true),
@@ -388,6 +399,7 @@ mod tests {
                 .unwrap_err()
                 .contains("produced no report")
         );
+
         let unknown = condition(&[], None, &[("x", ">0")])
             .holds(Some(&ran))
             .unwrap_err();
@@ -427,6 +439,7 @@ mod tests {
             allow_skipped: true,
             ..step(&["replay"], &[])
         };
+
         for (exit, summary, allowed) in [
             (
                 6,
@@ -467,6 +480,7 @@ mod tests {
             all.iter().all(|status| WORST_FIRST.contains(status)),
             "each has its place"
         );
+
         for (pair, expected) in [
             ([ExitStatus::Ok, ExitStatus::Empty], ExitStatus::Empty),
             (
@@ -481,6 +495,7 @@ mod tests {
         ] {
             assert_eq!(worst(pair), expected, "{pair:?}");
         }
+
         assert_eq!(worst([]), ExitStatus::Ok);
     }
 }

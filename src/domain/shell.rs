@@ -38,6 +38,7 @@ pub fn quote_argument(argument: &str) -> String {
     if !argument.starts_with('-') {
         return quote(argument);
     }
+
     match argument.split_at(argument.find(|c| !is_plain(c)).unwrap_or(argument.len())) {
         (flag, "") => flag.to_owned(),
         (flag, rest) => match rest.strip_prefix('=') {
@@ -112,6 +113,7 @@ fn split(text: &str) -> Vec<&str> {
         escaped = c == '\\' && !quoted;
         c == ' ' && !quoted
     };
+
     text.split(is_separator)
         .filter(|word| !word.is_empty())
         .collect()
@@ -143,6 +145,7 @@ mod tests {
             arranged("find --in work -- -1"),
             "find --in work --schema s -- -1"
         );
+
         let text = quote("it's  --reason -- '-x");
         assert_eq!(
             arranged(&format!("find {text} --reason r")),

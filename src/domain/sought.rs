@@ -36,6 +36,7 @@ impl Search {
             .iter()
             .filter_map(|word| SearchText::new(word))
             .collect();
+
         Some(Self {
             phrase,
             words,
@@ -59,6 +60,7 @@ pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String>
         .filter(|hop| hop["ty"] != 1)
         .filter_map(|hop| hop.pointer("/sc/v/Sc"))
         .next_back();
+
     Some(
         scope.filter(|scope| !scope.is_null()).or(of_hops)?["t"]
             .as_str()?
@@ -140,12 +142,14 @@ impl SearchText {
             ""
         }
         .to_owned();
+
         for c in text.chars() {
             if c.is_ascii_punctuation() {
                 pattern.push('\\');
             }
             pattern.push(c);
         }
+
         pattern
             + if digit(self.text.chars().next_back()) {
                 "([^0-9]|$)"
@@ -195,6 +199,7 @@ impl SearchText {
             self.look(value, path, found);
             path.pop();
         };
+
         match value {
             Value::Object(object) => object
                 .iter()
@@ -211,6 +216,7 @@ impl SearchText {
                     .as_str()
                     .map_or_else(|| leaf.to_string(), str::to_owned);
                 let alone = text.to_lowercase() == self.lower;
+
                 // Ignore chance matches of a short number inside an id or a time.
                 let by_chance = || Uuid::try_parse(&text).is_ok() || is_time(&text);
                 if alone || self.is_in(&text) && !by_chance() {
@@ -286,6 +292,7 @@ mod tests {
         assert_eq!(place("ACME"), found("scope.t", Some("acme")));
         assert_eq!(place("a-1"), found("payload.items.0.sku", Some("A-1")));
         assert_eq!(place("7000"), None);
+
         let of_projection = json!({"event": {"orderNumber": 4711}});
         let at = sought("4711")
             .place(Document::Envelope, &of_projection)

@@ -30,6 +30,7 @@ impl fmt::Display for Standby {
         } else {
             "this standby "
         })?;
+
         match self.lag_seconds.map(i64::unsigned_abs) {
             None => f.write_str("has an unknown lag"),
             Some(0) => f.write_str("is up to date"),

@@ -176,6 +176,7 @@ mod tests {
         assert_eq!("HELD".parse(), Ok(RecoveryStatus::HELD));
         assert_eq!("2".parse(), Ok(RecoveryStatus::HELD));
         assert_eq!(RecoveryStatus::from_i32(9).to_string(), "status-9");
+
         let error = "open".parse::<RecoveryStatus>().unwrap_err().to_string();
         assert!(
             error.contains("pending, recovering, held, recovered, given-up"),

@@ -158,6 +158,7 @@ mod tests {
             );
             assert_eq!(SourceTable::from_wh_name(table.wh_name()), Some(table));
         }
+
         for table in WorkTable::ALL {
             assert_eq!(WorkTable::from_str(table.name(), false), Ok(table));
             assert_eq!(WorkTable::from_str(table.wh_name(), false), Ok(table));

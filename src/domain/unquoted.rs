@@ -19,6 +19,7 @@ pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error>
             .split_first()
             .map(|(first, behind)| (first.as_str(), behind))?,
     };
+
     // Ids may be given as a list or as a file.
     let has_id = |word: &str| {
         word.split([',', ';', '|', ' ', '\n'])
@@ -33,10 +34,12 @@ pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error>
     let wrong = lost
         .first()
         .filter(|word| !first.contains(char::is_whitespace) && is_wrong(word))?;
+
     // A word with digits is probably a truncated id, which has its own error.
     if wrong.contains(|letter: char| letter.is_ascii_digit()) {
         return None;
     }
+
     let whole = quote(&format!("{first} {}", lost.join(" ")));
     Some(
         Error::usage(format!(
@@ -53,6 +56,7 @@ mod tests {
     #[test]
     fn only_words_after_a_one_word_reason_count_as_unquoted() {
         const ID: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
+
         let hint_for = |line: &[&str]| {
             let argv: Vec<String> = line.iter().map(|word| (*word).to_owned()).collect();
             reason(&argv, |word| word == "called").map(|error| error.hints().concat())
@@ -81,6 +85,7 @@ mod tests {
             hint_for(&["replay", "--reason=customer", "called", "twice", ID]),
             hint
         );
+
         let list = format!("{ID},{ID}");
         for ids in [
             &["called", "@ids.txt"][1..],

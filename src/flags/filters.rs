@@ -118,12 +118,14 @@ impl MessageFlags {
         all(&mut given, "verdict", &self.verdicts);
         all(&mut given, "error-contains", &self.error_contains);
         all(&mut given, "error-matches", &self.error_matches);
+
         one(
             &mut given,
             "attempts",
             self.attempts
                 .map(|attempts| json!([attempts.least, attempts.most])),
         );
+
         one(
             &mut given,
             "never-attempted",
@@ -155,6 +157,7 @@ impl MessageFlags {
                     .is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none()),
             ),
         ];
+
         catch_alls
             .into_iter()
             .filter_map(|(flag, matches_all)| matches_all.then_some(flag))
@@ -201,6 +204,7 @@ impl MessageFlags {
         {
             return Err(Error::usage("the error text can't contain a NUL character"));
         }
+
         if self
             .error_matches
             .iter()
@@ -210,6 +214,7 @@ impl MessageFlags {
                 "--error-matches cannot be longer than {MAX_PATTERN_BYTES} bytes"
             )));
         }
+
         Ok(MessageFilter {
             failure_reasons: self.failure_reasons,
             message_types: self
@@ -277,6 +282,7 @@ fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
         Value::String(value) => vec![format!(" --{flag} {}", quote(value))],
         value => vec![format!(" --{flag} {value}")],
     });
+
     tables.chain(conditions).collect()
 }
 
@@ -364,6 +370,7 @@ impl WorkFlags {
                 .any(Glob::matches_all)
                 .then_some("handler"),
         );
+
         catch_alls.extend((self.min_attempts == Some(0)).then_some("min-attempts"));
         self.given()
             .keys()
@@ -375,6 +382,7 @@ impl WorkFlags {
         if self.min_attempts.is_some() {
             messages.attempts.least = self.min_attempts;
         }
+
         Ok(WorkFilter {
             messages,
             tables: self.tables,

@@ -64,13 +64,16 @@ impl IdArgs {
             }
             has_text = true;
         }
+
         let wrong = std::mem::take(&mut list.malformed);
         let (ids, duplicates) = list.distinct();
+
         // An empty result from the previous command in a pipe is not an error.
         if ids.is_empty() && wrong.is_empty() && has_text {
             console.note("no ids were read; nothing to do");
             return Ok(NamedIds::default());
         }
+
         if ids.is_empty() {
             return Err(match wrong.first() {
                 Some(Malformed {
@@ -95,6 +98,7 @@ impl IdArgs {
                 None => Error::usage("no ids were given"),
             });
         }
+
         warn_of_lines(&wrong, console);
         if duplicates > 0 {
             console.note(&format!(
@@ -102,6 +106,7 @@ impl IdArgs {
                 duplicates
             ));
         }
+
         Ok(NamedIds {
             ids,
             malformed: wrong.into_iter().map(shown).collect(),
@@ -120,9 +125,11 @@ pub fn text_of<'c>(
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }
+
     let Some(path) = argument.strip_prefix('@') else {
         return Ok(None);
     };
+
     let file = interruptible(|| File::open(path)).map_err(|error| unreadable(path, error))?;
     Ok(Some((path, Box::new(file))))
 }
@@ -131,12 +138,14 @@ fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
     let mut lines = wrong
         .iter()
         .filter_map(|wrong| Some((wrong.line?, &wrong.word)));
+
     for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
         console.warn(&match word.as_str() {
             "" => format!("line {line} has no id"),
             word => format!("line {line}: '{word}' is not a valid id"),
         });
     }
+
     let more = lines.count();
     if more > 0 {
         console.warn(&format!("other invalid ids in the list: {more}"));

@@ -38,6 +38,7 @@ impl Moment {
             instead,
             at: OnceCell::new(),
         };
+
         // Any clock will do for a syntax check.
         moment.parse(Instant::from_unix_micros(0))?;
         Ok(moment)
@@ -52,11 +53,13 @@ impl Moment {
         let Some(at) = self.parse(now)? else {
             return Ok(None);
         };
+
         if at <= now {
             return Err(
                 Error::usage(format!("{} is not in the future", self.flag)).hint(self.instead)
             );
         }
+
         Ok(Some(*self.at.get_or_init(|| at)))
     }
 

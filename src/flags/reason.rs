@@ -53,6 +53,7 @@ impl ChangeFlags {
             .as_deref()
             .or(fallback_reason.as_deref())
             .map(str::trim);
+
         // A dry run needs no reason.
         let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
         if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
@@ -63,16 +64,19 @@ impl ChangeFlags {
                 ),
             );
         }
+
         if reason.is_empty() {
             return Err(Error::usage("a change needs a reason")
                 .hint("use `--reason TEXT` or set WHIZBANG_REASON"));
         }
+
         let ticket = self
             .ticket
             .as_deref()
             .or(fallback_ticket.as_deref())
             .map(str::trim)
             .filter(|ticket| !ticket.is_empty());
+
         for (name, text) in [("reason", Some(reason)), ("ticket", ticket)] {
             if text.is_some_and(contains_control) {
                 return Err(
@@ -81,6 +85,7 @@ impl ChangeFlags {
                 );
             }
         }
+
         Ok(ActionReason {
             reason: reason.to_owned(),
             ticket: ticket.map(str::to_owned),

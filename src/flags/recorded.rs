@@ -51,6 +51,7 @@ pub fn merge(groups: impl IntoIterator<Item = Value>) -> Value {
             None
         }
     };
+
     Value::Object(groups.into_iter().filter_map(fields).flatten().collect())
 }
 

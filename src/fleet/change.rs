@@ -55,6 +55,7 @@ impl Fleet<'_> {
             self.console
                 .note("each command needs the same standard input");
         }
+
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
         let width = self
             .layout
@@ -68,6 +69,7 @@ impl Fleet<'_> {
             width,
             ..self.layout.clone()
         };
+
         let answers = self.ask(async |context| {
             let previewed = match dry_run(context).await {
                 Ok(conclusion) => conclusion.previewed,
@@ -89,8 +91,10 @@ impl Fleet<'_> {
                 }
                 Err(error) => return Err(error),
             };
+
             Ok((previewed, command(previewed.unwrap_or_default()).line()))
         });
+
         let any_unknown = answers
             .iter()
             .filter_map(|answer| answer.value.0)
@@ -109,6 +113,7 @@ impl Fleet<'_> {
                 untouched.push(answer.profile);
                 continue;
             }
+
             let items = previewed.map(|previewed| previewed.ready);
             let command = (items != Some(0)).then_some(command);
             proposals.push(Proposal {
@@ -118,15 +123,18 @@ impl Fleet<'_> {
                 dry_run: lines(transcript, &self.layout)?,
             });
         }
+
         if for_people {
             self.console.print(&text(&proposals))?
         } else {
             self.emit(&KIND, &proposals, Summary::new())?
         }
+
         if !untouched.is_empty() {
             self.console
                 .note(&format!("nothing to change in {}", untouched.join(", ")));
         }
+
         let (status, why) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
             (
                 ExitStatus::Declined,
@@ -158,11 +166,13 @@ fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
             .width
             .unwrap_or(usize::MAX)
             .saturating_sub(indent.len());
+
         wrap(words, room)
             .iter()
             .map(|part| format!("{indent}{part}"))
             .collect()
     };
+
     let mut out = Vec::new();
     if let Some(report) = transcript.report {
         let writer = Writer::new(
@@ -172,6 +182,7 @@ fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
         );
         report.write(writer).map_err(output_failure)?;
     }
+
     let remarks = transcript.remarks.iter().flat_map(|(remark, text)| {
         let label = if *remark == Remark::Warning {
             "warning: "
@@ -180,6 +191,7 @@ fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
         };
         wrapped(&format!("{label}{}", escape_terminal(text)))
     });
+
     let table = String::from_utf8_lossy(&out);
     Ok(transcript
         .text
@@ -198,6 +210,7 @@ fn text(proposals: &[Proposal]) -> String {
         text.extend(proposal.dry_run.iter().map(|line| format!("  {line}\n")));
         text.push('\n');
     }
+
     text.extend(
         proposals
             .iter()

@@ -20,6 +20,7 @@ impl Fleet<'_> {
                 .map(|answer| answer.value)
                 .collect::<Vec<_>>(),
         );
+
         let mut parts = Vec::new();
         let mut texts = Vec::new();
         for (member, answer) in self
@@ -29,6 +30,7 @@ impl Fleet<'_> {
             .zip(answers)
         {
             member.status = answer.value;
+
             // If one service knows the id, drop the complaints of the services that do not.
             if member.status == ExitStatus::Conflict && status != ExitStatus::Conflict {
                 member.transcript = Transcript::default();
@@ -36,15 +38,18 @@ impl Fleet<'_> {
             if !member.transcript.text.is_empty() {
                 texts.push(heading(&member.profile) + &member.transcript.text);
             }
+
             if let Some(report) = member.transcript.report.take() {
                 member.summary = Some(report.summary.clone());
                 parts.push((answer.profile, report));
             }
         }
+
         let outline = parts
             .first()
             .map_or(usual, |(_, report)| report.outline.clone());
         let report = Recorded::merge(outline, parts);
+
         // Suggestions are about the first row, so only those of its database apply.
         let first = self
             .members
@@ -55,16 +60,19 @@ impl Fleet<'_> {
             .filter(|(remark, _)| *remark == Remark::Suggestion)
             .collect();
         let page = report.page.clone().unwrap_or_default();
+
         if report.is_empty() && !texts.is_empty() {
             self.console.print_styled(&texts.join("\n"))?;
         } else {
             self.emit_recorded(report, Summary::new())?;
         }
+
         self.pass_on_remarks();
         self.console.offer_next(&page);
         suggestions
             .iter()
             .for_each(|(_, text)| self.console.suggest(text));
+
         Ok(status)
     }
 }
@@ -79,6 +87,7 @@ fn combined(statuses: &[ExitStatus]) -> ExitStatus {
         ExitStatus::Found => 1,
         _ => 0,
     };
+
     statuses
         .iter()
         .copied()

@@ -61,6 +61,7 @@ impl<'a> Fleet<'a> {
                     .hint("use only one of them"),
             );
         }
+
         let member = |profile| Member {
             profile,
             failure: None,
@@ -68,19 +69,23 @@ impl<'a> Fleet<'a> {
             summary: None,
             transcript: Transcript::default(),
         };
+
         let members = fleet_profiles(name, &launch.env)?
             .into_iter()
             .map(member)
             .collect();
+
         if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
             console.warn(&format!(
                 "WHIZBANG_SCHEMA is set, so every profile uses schema {schema}"
             ));
         }
+
         let mut layout = console.layout().clone();
         if let Some(columns) = &mut layout.columns {
             columns.retain(|key| key != Recorded::PROFILE.key);
         }
+
         Ok(Self {
             console,
             launch,
@@ -103,14 +108,17 @@ impl<'a> Fleet<'a> {
             layout,
             input,
         } = self;
+
         let members: Vec<&mut Member> = members
             .iter_mut()
             .filter(|member| member.failure.is_none())
             .collect();
+
         let ask_one = |profile: String| {
             let mut launch = launch.clone();
             launch.globals.connection.profile = Some(profile);
             launch.globals.connection.printed().adopt();
+
             let mut console = Console::recording(layout.clone(), input.clone());
             let result = launch.run(&mut console, async |context| {
                 let value = question(context).await?;
@@ -122,8 +130,10 @@ impl<'a> Fleet<'a> {
                     with_left_out(Summary::new(), &context.store),
                 ))
             });
+
             (result, console.into_transcript())
         };
+
         let mut answers = Vec::new();
         let mut latest = None::<Instant>;
         thread::scope(|scope| {
@@ -134,6 +144,7 @@ impl<'a> Fleet<'a> {
                     .spawn_scoped(scope, || ask_one(profile))
             };
             let threads: Vec<_> = members.iter().map(start).collect();
+
             for (member, thread) in members.into_iter().zip(threads) {
                 let lost = || {
                     (
@@ -141,6 +152,7 @@ impl<'a> Fleet<'a> {
                         Transcript::default(),
                     )
                 };
+
                 let (result, mut transcript) = thread
                     .ok()
                     .and_then(|thread| thread.join().ok())
@@ -148,6 +160,7 @@ impl<'a> Fleet<'a> {
                 transcript
                     .remarks
                     .splice(..0, member.transcript.remarks.drain(..));
+
                 match result {
                     Ok((value, now, summary)) => {
                         member.summary = Some(summary);
@@ -162,6 +175,7 @@ impl<'a> Fleet<'a> {
                 }
             }
         });
+
         // Use the latest of the servers' clocks, so that no past time appears to be in the future.
         console.layout_mut().now = latest.unwrap_or(layout.now);
         answers
@@ -190,6 +204,7 @@ impl<'a> Fleet<'a> {
             .iter()
             .map(|member| member.profile.as_str())
             .collect();
+
         Error::usage(format!("`{command}` doesn't support --fleet")).hint(format!(
             "use `--profile` instead of `--fleet`, with one of: {}",
             profiles.join(", ")
@@ -223,6 +238,7 @@ impl<'a> Fleet<'a> {
         if self.nobody_answered() && self.console.layout().is_for_people() {
             return Ok(());
         }
+
         report.summary = summary;
         report.summary.insert(
             SUMMARY.0.to_owned(),
@@ -246,6 +262,7 @@ impl<'a> Fleet<'a> {
                     .map(|remark| (profile.as_str(), remark))
             },
         );
+
         for (profiles, (remark, text)) in
             grouped(remarks.filter(|(_, (remark, _))| *remark != Remark::Suggestion))
         {
@@ -265,6 +282,7 @@ impl<'a> Fleet<'a> {
                 (error.status(), error.with_causes(), error.hints()),
             )
         });
+
         let errors: Vec<Error> = grouped(failures)
             .into_iter()
             .map(|(profiles, (status, text, hints))| {
@@ -275,18 +293,22 @@ impl<'a> Fleet<'a> {
             })
             .collect();
         errors.iter().for_each(|error| self.console.error(error));
+
         let Some(first) = errors.first() else {
             return status;
         };
+
         if errors
             .iter()
             .any(|error| error.status() == ExitStatus::Interrupted)
         {
             return ExitStatus::Interrupted;
         }
+
         if self.nobody_answered() {
             return first.status();
         }
+
         let missing: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
         let warning = format!(
             "results are incomplete: {} did not respond",

@@ -38,6 +38,7 @@ pub(super) fn page(program: &Command, length: Length) -> String {
     text.push_str(&format!(
         "\n{usage} whizbang [COMMAND]        (default: overview)\n"
     ));
+
     for (title, paths) in INCIDENT {
         let lines: Vec<_> = paths
             .iter()
@@ -45,14 +46,17 @@ pub(super) fn page(program: &Command, length: Length) -> String {
             .collect();
         text.push_str(&format!("\n{}\n{}", heading(title), table(&lines)));
     }
+
     text.push_str(
         "\nCommand help:  whizbang help dlq list
 All commands:  whizbang help all      (sagas, audit log, approvals, setup)
 Try it out:    whizbang demo          (no database needed)\n",
     );
+
     if length == Length::Short {
         return text + "Global flags:  whizbang --help\n";
     }
+
     text.push_str("\nThese flags apply to all commands.\n");
     let flags: Vec<&Arg> = program
         .get_arguments()
@@ -89,10 +93,12 @@ pub(super) fn every_command(program: &Command) -> String {
                 .any(|one| one.get_name() == *name && !one.is_hide_set())
         });
         text.push_str(&format!("{}\n", heading(title)));
+
         for name in names {
             let Some((_, about)) = line(program, name) else {
                 continue;
             };
+
             text.push_str(&table(&[(format!("{name:<13}"), about)]));
             let below = program
                 .find_subcommand(name)
@@ -103,12 +109,15 @@ pub(super) fn every_command(program: &Command) -> String {
                 .map(Command::get_name)
                 .collect();
             below.retain(|below| !DUPLICATES.contains(&(name, below)));
+
             if !below.is_empty() {
                 let lines = wrap(&below.join(", "), WIDTH - 19);
                 text.extend(lines.into_iter().map(|line| format!("{:19}{line}\n", "")));
             }
         }
+
         text.push('\n');
     }
+
     text + "Command help: whizbang help dlq list\n"
 }

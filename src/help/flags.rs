@@ -39,6 +39,7 @@ pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
                 .any(|line| line.split([' ', '=']).any(|word| word == flag))
         })
     };
+
     let used = |arg: &&&Arg| {
         own.len() <= FEW
             || arg.is_positional()
@@ -53,6 +54,7 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
     if flags.is_empty() {
         return String::new();
     }
+
     let lines: Vec<(String, String)> = flags
         .iter()
         .map(|arg| (name(arg), description(arg)))
@@ -70,17 +72,20 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
         .max();
     let column = widest.unwrap_or(COLUMN - 4) + 4;
     let mut text = String::new();
+
     for (name, description) in lines {
         let mut begun = format!("  {name}");
         if begun.len() + 2 > column {
             text.push_str(&format!("{begun}\n"));
             begun.clear();
         }
+
         for line in wrap(description, WIDTH - column) {
             text.push_str(&format!("{begun:column$}{line}\n"));
             begun.clear();
         }
     }
+
     text
 }
 
@@ -94,18 +99,21 @@ fn name(arg: &Arg) -> String {
             .collect::<Vec<_>>()
             .join(" ")
     };
+
     if arg.is_positional() {
         let several = if matches!(arg.get_action(), ArgAction::Append) {
             ".."
         } else {
             ""
         };
+
         return if arg.is_required_set() {
             format!("{}{several}", value())
         } else {
             format!("[{}]{several}", value())
         };
     }
+
     let short = arg.get_short().map(|short| format!("-{short}"));
     let long = arg.get_long().map(|long| format!("--{long}"));
     let flag = short.into_iter().chain(long).collect::<Vec<_>>().join(", ");
@@ -127,6 +135,7 @@ fn description(arg: &Arg) -> String {
     if arg.get_action().takes_values() && !arg.is_hide_possible_values_set() && !values.is_empty() {
         description.push_str(&format!(": {}", values.join(", ")));
     }
+
     let defaults: Vec<_> = arg
         .get_default_values()
         .iter()
@@ -135,5 +144,6 @@ fn description(arg: &Arg) -> String {
     if arg.get_action().takes_values() && !arg.is_hide_default_value_set() && !defaults.is_empty() {
         description.push_str(&format!(" [default: {}]", defaults.join(", ")));
     }
+
     description
 }

@@ -23,6 +23,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
     let command = command(error);
     let meant = |kind| one(kind).map(|meant| format!("did you mean `{meant}`?"));
     let flags = format!("run `{command} -h` to list its flags");
+
     Some(match error.kind() {
         ErrorKind::InvalidSubcommand => {
             let word = one(ContextKind::InvalidSubcommand)?;
@@ -31,6 +32,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             if meant.is_empty() {
                 misspelt(program, &command, &word, &mut meant);
             }
+
             // `whizbang groups` for `whizbang dlq groups`.
             elsewhere(program, &word, printed::program(), &mut meant);
             let hint = match meant.as_slice() {
@@ -40,6 +42,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
                 [] => format!("run `{command} -h` to list its commands"),
                 meant => format!("did you mean {}?", meant.join(" or ")),
             };
+
             Error::usage(format!("unknown command `{command} {word}`")).hint(hint)
         }
         ErrorKind::UnknownArgument => {
@@ -50,6 +53,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             } else {
                 "got an unexpected argument:"
             };
+
             Error::usage(format!("`{command}` {what} {word}")).hint(hint)
         }
         ErrorKind::MissingRequiredArgument => {
@@ -68,6 +72,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             let error = meant(ContextKind::SuggestedValue)
                 .into_iter()
                 .fold(error, Error::hint);
+
             if known.is_empty() {
                 error
             } else {
@@ -82,6 +87,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
                 name(&flag),
                 error.source()?
             ));
+
             if error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
                 wrong.hint(format!(
                     "to search for messages that contain it, run {}",
@@ -100,6 +106,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
                     name(&flag)
                 )));
             }
+
             Error::usage(format!(
                 "{} and {} cannot be used together",
                 name(&flag),
@@ -118,6 +125,7 @@ fn command(error: &clap::Error) -> String {
         _ => String::new(),
     };
     let usage = usage.trim_start_matches("Usage:").trim();
+
     // Skip the name of the executable.
     let words = usage.split_whitespace().skip(1);
     let words = words.take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
@@ -163,6 +171,7 @@ fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>)
         .into_iter()
         .flat_map(Command::get_subcommands)
         .map(Command::get_name);
+
     found.extend(
         below
             .filter(|name| letters(name) == letters(word))

@@ -53,15 +53,18 @@ impl Help {
                         None => return Err(unknown(words, known)),
                     };
                 }
+
                 page::page(command, Length::Long)
             }
         };
         let text = StyledStr::from(named_page(&text));
+
         if console.layout().colour {
             console.print_styled(&text.ansi().to_string())?;
         } else {
             console.print(&text.to_string())?;
         }
+
         Ok(ExitStatus::Ok)
     }
 }
@@ -102,6 +105,7 @@ fn attach(
         .help_template("{before-help}")
         .before_help(short)
         .before_long_help(long);
+
     command.mut_subcommands(|mut below| {
         if !std::iter::once(below.get_name())
             .chain(below.get_all_aliases())
@@ -109,6 +113,7 @@ fn attach(
         {
             return below;
         }
+
         let short = page::page(&mut below, Length::Short);
         let long = page::page(&mut below, Length::Long);
         attach(below, short, long, may_be_asked)

@@ -28,9 +28,11 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         Length::Short => command.get_about(),
         Length::Long => command.get_long_about().or(command.get_about()),
     };
+
     for paragraph in about.map(ToString::to_string).unwrap_or_default().lines() {
         text.extend(wrap(paragraph, WIDTH).into_iter().map(|line| line + "\n"));
     }
+
     let shown = if length == Length::Short {
         3
     } else {
@@ -58,6 +60,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     if !examples.is_empty() {
         text.push_str(&format!("\n{}\n{examples}", heading("Examples")));
     }
+
     text.push_str(&format!("\n{usage}\n"));
     let below: Vec<(String, String)> = command
         .get_subcommands()
@@ -75,9 +78,11 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     if !below.is_empty() {
         text.push_str(&format!("\n{}\n{}", heading("Commands"), table(&below)));
     }
+
     let own = own(command);
     let everyday = everyday(path, &own);
     text.push_str(&section("Flags", &everyday));
+
     let more: Vec<&Arg> = own
         .iter()
         .copied()
@@ -88,6 +93,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         Length::Short if more.is_empty() => "\n".to_owned(),
         Length::Short => format!("\n{} more flags: {whole} --help\n", more.len()),
     };
+
     // Extra help, such as a file format.
     let after = match length {
         Length::Short => None,
@@ -100,9 +106,11 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
                     vec![line.to_owned()]
                 }
             });
+
             lines.map(|line| line + "\n").collect::<String>() + "\n"
         }),
     };
+
     text + &rest + &after.unwrap_or_default() + OF_EVERY_COMMAND + "\n"
 }
 
@@ -115,6 +123,7 @@ pub(super) fn by_heading(flags: &[&Arg]) -> String {
             headings.push(heading);
         }
     }
+
     let under = |heading: Option<&str>| {
         let flags: Vec<&Arg> = flags
             .iter()
@@ -123,5 +132,6 @@ pub(super) fn by_heading(flags: &[&Arg]) -> String {
             .collect();
         section(heading.unwrap_or("More"), &flags)
     };
+
     headings.into_iter().map(under).collect()
 }

@@ -46,10 +46,12 @@ pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
     };
     let (whole, part) = unsigned.split_once(mark.sign()).unwrap_or((unsigned, ""));
     let whole = without_groups(whole, mark.other().sign()).ok_or(InvalidAmount::NotDecimal)?;
+
     // Allow only digits in the fraction, so that a second sign cannot slip in.
     if part.contains(|c: char| !c.is_ascii_digit()) {
         return Err(InvalidAmount::NotDecimal);
     }
+
     format!("{sign}{whole}.{part}").parse()
 }
 
@@ -69,6 +71,7 @@ fn without_groups(whole: &str, mark: char) -> Option<String> {
             .all(|byte| byte.is_ascii_digit())
             .then(|| whole.to_owned());
     };
+
     let groups: Vec<&str> = whole.split(mark).collect();
     let first = groups.first()?;
     let last = groups.last()?;
@@ -84,6 +87,7 @@ fn without_groups(whole: &str, mark: char) -> Option<String> {
         && last.len() == 3
         && matches!(first.len(), 1..=3)
         && !first.starts_with('0');
+
     good.then(|| groups.concat())
 }
 
@@ -130,6 +134,7 @@ impl Column {
             .into_iter()
             .filter_map(|(mark, line)| Some((line?, mark)))
             .collect::<Vec<_>>();
+
         match (given, &shown[..], &self.open) {
             (_, [one, other], _) => {
                 let ((first, mark), (line, differs)) = if one.0 < other.0 {
@@ -137,6 +142,7 @@ impl Column {
                 } else {
                     (other, one)
                 };
+
                 Err((
                     *line,
                     format!(
@@ -163,6 +169,7 @@ impl Column {
                 let as_text = |amount: Result<Amount, _>| {
                     amount.map(|amount| amount.to_string()).unwrap_or_default()
                 };
+
                 Err((
                     *line,
                     format!(
@@ -193,10 +200,12 @@ mod tests {
                 .see(line, text)
                 .map_err(|why| format!("{line}: {why}"))?;
         }
+
         let mark = column
             .mark(given)
             .map_err(|(line, why)| format!("{line}: {why}"))?
             .mark;
+
         Ok(texts
             .iter()
             .map(|text| parse(text, mark).unwrap().to_string())
@@ -242,6 +251,7 @@ mod tests {
                 "{text}"
             );
         }
+
         assert_eq!(
             column(&["5", "1.228"], None),
             Err(

@@ -57,16 +57,19 @@ fn read_entries(
     if !records.next_line()? {
         return Ok(());
     }
+
     let first = records.text().map_err(|why| records.refuse(None, &why))?;
     if is_json(first) {
         return json(records, fields, take);
     }
+
     if let Some((heading, place)) = Heading::naming(first, fields) {
         while records.next_record()? {
             let row = records.text().and_then(|text| heading.fields(text));
             let Some(mut row) = row.map_err(|why| records.refuse(None, &why))? else {
                 continue;
             };
+
             let id = row.swap_remove(place);
             take(
                 records.line(),
@@ -75,6 +78,7 @@ fn read_entries(
         }
         return Ok(());
     }
+
     loop {
         let text = records.text().map_err(|why| records.refuse(None, &why))?;
         take(records.line(), Entry::Text(text));
@@ -107,9 +111,11 @@ fn json<R: BufRead>(
         room: MESSAGE_BYTES,
     };
     let mut values = serde_json::Deserializer::from_reader(source);
+
     let wrong = |error: serde_json::Error| {
         let line = first - 1 + error.line().max(1) as u64;
         let message = error.to_string();
+
         // Drop serde's position, which is relative to the start of the JSON.
         let why = message.split(" at line ").next().unwrap_or_default();
         let what = if error.is_io() {
@@ -119,6 +125,7 @@ fn json<R: BufRead>(
         };
         refuse(&name, line, None, &format!("{what}: {why}"))
     };
+
     loop {
         // White space may follow any value.
         match values.end() {
@@ -126,6 +133,7 @@ fn json<R: BufRead>(
             Err(error) if error.is_io() => return Err(wrong(error)),
             Err(_) => {}
         }
+
         Value {
             fields,
             line: &line,
@@ -148,6 +156,7 @@ impl<R: Read> Read for LineCounter<R> {
         let read = self.source.read(out)?;
         let ends = out[..read].iter().filter(|byte| **byte == b'\n').count();
         self.line.set(self.line.get() + ends as u64);
+
         let room = if ends > 0 {
             Some(MESSAGE_BYTES)
         } else {
@@ -236,6 +245,7 @@ impl<'de> Visitor<'de> for Value<'_> {
                 while object.next_entry::<IgnoredAny, IgnoredAny>()?.is_some() {}
                 return Ok(());
             }
+
             is_report |= is_first && key == "kind";
             is_first = false;
             let rank = self.fields.iter().position(|field| same_name(field, &key));
@@ -248,12 +258,14 @@ impl<'de> Visitor<'de> for Value<'_> {
                 None => _ = object.next_value::<IgnoredAny>()?,
             }
         }
+
         (self.take)(
             line,
             found
                 .as_ref()
                 .map_or(Entry::Nameless, |(_, id)| Entry::Text(id)),
         );
+
         Ok(())
     }
 }
@@ -287,6 +299,7 @@ impl IdList {
             if self.has_too_many_malformed() {
                 return;
             }
+
             let before = self.ids.len() + self.malformed.len();
             // A line of only bullets or separators is fine, but an empty string is a missing id.
             let may_be_empty = match entry {
@@ -296,6 +309,7 @@ impl IdList {
                 }
                 Entry::Nameless => false,
             };
+
             if !may_be_empty && self.ids.len() + self.malformed.len() == before {
                 self.malformed.push(Malformed {
                     line: Some(line),
@@ -303,6 +317,7 @@ impl IdList {
                 });
             }
         })?;
+
         if self.has_too_many_malformed() {
             return Err(Error::usage(format!(
                 "{name} has more than {MALFORMED_IDS} entries that are not ids"
@@ -324,9 +339,11 @@ impl IdList {
             if position == 0 && is_list_number(word) && text.trim() != word {
                 continue;
             }
+
             let parts = word
                 .split([',', ';', '|'])
                 .map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()));
+
             match parts
                 .filter(|part| !part.is_empty())
                 .map(parse_uuid)
@@ -348,17 +365,20 @@ impl IdList {
         let mut ids = self.ids;
         let mut places: Vec<usize> = (0..ids.len()).collect();
         places.sort_unstable_by_key(|&place| (ids[place], place));
+
         let mut again = vec![false; ids.len()];
         let mut duplicates = 0;
         for same in places.chunk_by(|&a, &b| ids[a] == ids[b]) {
             duplicates += usize::from(same.len() > 1);
             same[1..].iter().for_each(|&place| again[place] = true);
         }
+
         let mut place = 0;
         ids.retain(|_| {
             place += 1;
             !again[place - 1]
         });
+
         (ids, duplicates)
     }
 }
@@ -381,6 +401,7 @@ mod tests {
             .iter()
             .filter_map(|malformed| malformed.line)
             .collect();
+
         Ok((list.distinct().0, lines))
     }
 
@@ -445,6 +466,7 @@ mod tests {
                 "{text}"
             );
         }
+
         let utf16: Vec<u8> = format!("\u{feff}{A}\r\n{B}")
             .encode_utf16()
             .flat_map(u16::to_le_bytes)
@@ -472,6 +494,7 @@ mod tests {
                 "{text}"
             );
         }
+
         for (text, why) in [
             (
                 format!("\n[\n\"{A}\",\n}}\n").into_bytes(),

@@ -44,6 +44,7 @@ impl<R: BufRead> Records<R> {
             0
         };
         source.consume(start);
+
         Ok(Self {
             name: name.to_owned(),
             source,
@@ -72,6 +73,7 @@ impl<R: BufRead> Records<R> {
             self.line += self.lines;
             self.lines = 0;
             self.bytes.clear();
+
             let mut quotes = 0;
             loop {
                 let from = self.bytes.len();
@@ -84,6 +86,7 @@ impl<R: BufRead> Records<R> {
                 if read.map_err(|error| unreadable(&self.name, error))? == 0 {
                     break;
                 }
+
                 if self.bytes.len() > self.limit {
                     let what = if from == 0 {
                         "the line"
@@ -92,14 +95,17 @@ impl<R: BufRead> Records<R> {
                     };
                     return Err(self.refuse(None, &exceeded(what, self.limit)));
                 }
+
                 self.lines += 1;
                 quotes += quotes_in(&self.bytes[from..]);
+
                 // An odd count means that a quoted field continues on the next line. Escaped quotes
                 // come in pairs.
                 if quotes % 2 == 0 {
                     break;
                 }
             }
+
             if self.bytes.is_empty() {
                 return Ok(false);
             }
@@ -123,6 +129,7 @@ impl<R: BufRead> Records<R> {
             if blank < head.len() || head.is_empty() {
                 return Ok(head.get(blank).copied());
             }
+
             // The whole buffer was white space.
             self.lines += head.iter().filter(|byte| **byte == self.end).count() as u64;
             self.start += blank as u64;
@@ -177,6 +184,7 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
     if text.contains('\0') {
         return Err("it contains a NUL character".to_owned());
     }
+
     Ok(text.trim_end_matches(['\r', '\n']))
 }
 
@@ -225,8 +233,10 @@ mod tests {
                     super::text(&text.as_bytes()[start..start + length]),
                     records.text()
                 );
+
                 read.push((records.line(), records.text().unwrap().to_owned()));
             }
+
             let expected = [
                 (1, "a".to_owned()),
                 (4, format!("\"b{end}c\"")),
@@ -240,6 +250,7 @@ mod tests {
     fn another_code_page_is_named_with_its_line() {
         let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
+
         let message = records
             .refuse(None, &records.text().unwrap_err())
             .to_string();

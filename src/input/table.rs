@@ -79,10 +79,12 @@ impl Heading {
             if records.record().len() > HEADING_BYTES {
                 return Err(records.refuse(None, &exceeded("the header", HEADING_BYTES)));
             }
+
             let line = records.text().map_err(|why| records.refuse(None, &why))?;
             let Some(heading) = Self::best(line, wanted) else {
                 continue;
             };
+
             if heading.count(wanted) == wanted.len() {
                 return match wanted.iter().find(|name| heading.has_twice(name)) {
                     Some(name) => {
@@ -91,6 +93,7 @@ impl Heading {
                     None => Ok(heading),
                 };
             }
+
             let closer = |(_, known): &(u64, Self)| {
                 known.count(wanted) < heading.count(wanted) || known.names.len() < 2
             };
@@ -98,9 +101,11 @@ impl Heading {
                 likely = Some((records.line(), heading));
             }
         }
+
         let Some((line, heading)) = likely else {
             return Err(records.refuse(None, "the input is empty and has no header"));
         };
+
         let missing: Vec<&str> = wanted
             .iter()
             .filter(|name| heading.place(name).is_none())
@@ -110,6 +115,7 @@ impl Heading {
             "the header has no column {}",
             missing.join(" and no column ")
         );
+
         Err(
             super::records::refuse(records.name(), line, None, &why).hint(format!(
                 "available columns: {}",
@@ -143,10 +149,12 @@ impl Heading {
             .into_iter()
             .map(|name| name.unwrap_or_default().trim().to_owned())
             .collect();
+
         // A spreadsheet pads every row to the width of the widest.
         while names.last().is_some_and(String::is_empty) {
             names.pop();
         }
+
         let quoted = line.matches('"').count() >= 2 * names.len();
         Some(Self {
             separator,
@@ -197,9 +205,11 @@ impl Heading {
         if fields.iter().flatten().all(|field| field.trim().is_empty()) {
             return Ok(None);
         }
+
         while fields.len() > self.names.len() && fields.last().is_some_and(Option::is_none) {
             fields.pop();
         }
+
         if fields.len() != self.names.len() {
             let found = counted(fields.len(), "field", "fields");
             return Err(format!(
@@ -207,6 +217,7 @@ impl Heading {
                 self.names.len()
             ));
         }
+
         Ok(Some(fields))
     }
 }
@@ -220,6 +231,7 @@ pub fn same_name(one: &str, other: &str) -> bool {
             .collect()
     };
     let name = folded(one);
+
     !name.is_empty() && name == folded(other)
 }
 
@@ -233,6 +245,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
         if separator.spaced {
             rest = rest.strip_prefix(' ').unwrap_or(rest);
         }
+
         let end = if let Some(quoted) = rest.strip_prefix('"') {
             let (field, behind) = unquoted(quoted)?;
             fields.push(Some(field));
@@ -246,6 +259,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
             fields.push((!field.is_empty()).then(|| field.to_owned()));
             &rest[end..]
         };
+
         match end.strip_prefix(separator.sign) {
             Some(next) => rest = next,
             None if end.is_empty() => return Ok(fields),
@@ -261,6 +275,7 @@ fn unquoted(mut rest: &str) -> Result<(String, &str), String> {
         let end = rest.find('"').ok_or("a quotation mark is missing")?;
         field.push_str(&rest[..end]);
         rest = &rest[end + 1..];
+
         match rest.strip_prefix('"') {
             Some(next) => {
                 field.push('"');

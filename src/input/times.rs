@@ -41,6 +41,7 @@ mod tests {
         ] {
             assert_eq!(check(text), Ok(()), "{text}");
         }
+
         for text in [
             "03.04.2026 10:00",
             "12/16/2026 12:58",

@@ -38,6 +38,7 @@ impl Encoding {
         {
             return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
         }
+
         // Text never contains NUL, so alternating NULs indicate UTF-16.
         Ok(match head {
             [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Self::Utf16Le,
@@ -52,10 +53,12 @@ impl Encoding {
 pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
     let mut source = BufReader::new(source);
     let head = source.fill_buf()?;
+
     // Reading a terminal again after EOF would block.
     if head.is_empty() {
         return Ok(Box::new(io::empty()));
     }
+
     let utf16 = match Encoding::of(head) {
         Ok(Encoding::Utf8) => return Ok(Box::new(source)),
         Ok(Encoding::Utf16Le) => UTF_16LE,
@@ -63,6 +66,7 @@ pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
         Err(what) => return Err(io::Error::new(io::ErrorKind::InvalidData, what)),
     };
     let decoder = Some(utf16.new_decoder_with_bom_removal());
+
     Ok(Box::new(BufReader::new(Decoded {
         source,
         decoder,
@@ -84,14 +88,17 @@ impl<R: Read> Read for Decoded<R> {
             let Some(decoder) = &mut self.decoder else {
                 return Ok(0);
             };
+
             let bytes = self.source.fill_buf()?;
             let last = bytes.is_empty();
             let mut text = std::mem::take(&mut self.text).into_inner();
             text.clear();
             text.reserve(8 * 1024);
+
             let (result, read) =
                 decoder.decode_to_string_without_replacement(bytes, &mut text, last);
             self.source.consume(read);
+
             match result {
                 DecoderResult::Malformed(..) => {
                     let why = format!("it is invalid UTF-16; {SAVE_AS}");
@@ -100,6 +107,7 @@ impl<R: Read> Read for Decoded<R> {
                 DecoderResult::InputEmpty if last => self.decoder = None,
                 DecoderResult::InputEmpty | DecoderResult::OutputFull => {}
             }
+
             self.text = Cursor::new(text);
         }
         self.text.read(out)
@@ -118,6 +126,7 @@ mod tests {
                 unit.to_be_bytes()
             }
         };
+
         text.encode_utf16().flat_map(bytes).collect()
     }
 
@@ -136,6 +145,7 @@ mod tests {
                 text
             );
         }
+
         for short in ["", "a", "ab\n", &text] {
             assert_eq!(read(short.as_bytes()).unwrap(), short);
         }

@@ -35,6 +35,7 @@ pub(super) async fn interruptible<T>(
             None => std::future::pending().await,
         }
     };
+
     let error = tokio::select! {
         // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed
         // on standard input.
@@ -44,6 +45,7 @@ pub(super) async fn interruptible<T>(
         () = limit => Error::new(ExitStatus::Timeout, "the command timed out")
             .hint("raise `--timeout` or narrow the query"),
     };
+
     let operation = progress.operation();
     if progress.phase() == Phase::Committing {
         // This is polled each time the command makes progress.
@@ -52,6 +54,7 @@ pub(super) async fn interruptible<T>(
                 (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
                 _ => Poll::Pending,
             });
+
         tokio::select! {
             biased;
             done = &mut command => return Ok(done),
@@ -59,6 +62,7 @@ pub(super) async fn interruptible<T>(
             () = tokio::time::sleep(COMMIT_GRACE) => (),
         }
     }
+
     let error = match (progress.unfinished(), progress.phase(), operation) {
         (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
         (Some(Unfinished::Request(id)), ..) => error
@@ -80,6 +84,7 @@ pub(super) async fn interruptible<T>(
         (.., Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
         _ => error,
     };
+
     Err(Interruption {
         error,
         backends: progress.backends(),

@@ -43,21 +43,25 @@ impl Launch {
             .notes
             .iter()
             .for_each(|note| tracing::debug!("{note}"));
+
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()
             .map_err(|error| {
                 Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
             })?;
+
         let mut store = Store::new(
             settings.target.clone(),
             limits(&settings),
             settings.schemas.value.clone(),
         );
+
         if settings.partial_view.value {
             store.accept_partial_view();
             console.warn("results are partial: row-level security may hide rows from this role");
         }
+
         let limits = store.limits();
         let progress = store.progress();
         let (work_limit, disconnect_limit) = self.time_limits(&settings);
@@ -73,6 +77,7 @@ impl Launch {
             typed_reason: OnceCell::new(),
             route: Route::Direct,
         };
+
         let result = runtime.block_on(async {
             let work = async {
                 match work(&mut context).await {
@@ -90,11 +95,13 @@ impl Launch {
                     _ => context.store.close().await,
                 }
             };
+
             // The outcome is known, so do not wait long. An unresponsive server will notice the
             // disconnect itself.
             let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
             result.unwrap_or_else(|stopped| Err(stopped.error))
         });
+
         // A pending DNS lookup must not delay the exit.
         runtime.shutdown_background();
         result
@@ -109,6 +116,7 @@ impl Launch {
             work.get_or_insert(disconnect.saturating_add(settings.statement_timeout.value));
             disconnect = disconnect.min(Duration::from_secs(1));
         }
+
         if let Some(limit) = self.hard_limit {
             disconnect = limit / 10;
             let left = (limit - disconnect).saturating_sub(self.clock.began.elapsed());

@@ -16,6 +16,7 @@ pub async fn asked_to_stop() {
             received(SignalKind::hangup()).await
         }
     };
+
     tokio::select! {
         () = received(SignalKind::interrupt()) => (),
         () = received(SignalKind::terminate()) => (),

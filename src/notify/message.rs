@@ -27,6 +27,7 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
     alert.problems.sort_by_key(|problem| Reverse(problem.state));
     alert.tenants.retain(|(_, count)| *count > 0);
     alert.tenants.sort_by_key(|(_, count)| Reverse(*count));
+
     let render = |entries: usize| match format {
         WebhookFormat::Slack => slack(&title(&alert, event), &blocks(&alert, entries)),
         WebhookFormat::Teams => teams(&title(&alert, event), &blocks(&alert, entries)),
@@ -35,6 +36,7 @@ pub(super) fn body(format: WebhookFormat, alert: &Alert, event: Event) -> String
     let mut bodies = (0..=MOST_ENTRIES)
         .rev()
         .map(|entries| render(entries).to_string());
+
     bodies
         .find(|body| body.len() <= BODY_BYTES)
         .unwrap_or_default()
@@ -79,6 +81,7 @@ fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
         ))));
         blocks.extend(problem.command.as_deref().map(short).map(Block::Command));
     }
+
     if !alert.tenants.is_empty() {
         let tenants: Vec<String> = alert
             .tenants
@@ -86,16 +89,19 @@ fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
             .take(MOST_TENANTS)
             .map(|(name, count)| format!("{name} ({count})"))
             .collect();
+
         let more = if alert.tenants.len() > MOST_TENANTS {
             " and others"
         } else {
             ""
         };
+
         blocks.push(Block::Text(short(&format!(
             "Tenants with recent dead letters: {}{more}",
             tenants.join(", ")
         ))));
     }
+
     blocks.extend(
         alert
             .notes
@@ -103,12 +109,14 @@ fn blocks(alert: &Alert, entries: usize) -> Vec<Block> {
             .take(entries)
             .map(|note| Block::Text(short(note))),
     );
+
     blocks.extend(match omitted(alert, entries) {
         0 => None,
         more => Some(Block::Text(format!(
             "{more} more not shown. See the command's output."
         ))),
     });
+
     blocks
 }
 
@@ -130,6 +138,7 @@ fn slack(title: &str, blocks: &[Block]) -> Value {
         }
         Block::Text(text) | Block::Command(text) => plain(text),
     };
+
     let blocks: Vec<Value> = [plain(title)]
         .into_iter()
         .chain(blocks.iter().map(block))
@@ -148,6 +157,7 @@ fn teams(title: &str, blocks: &[Block]) -> Value {
         .into_iter()
         .chain(blocks.iter().map(block))
         .collect();
+
     json!({"type": "message", "attachments": [{
         "contentType": "application/vnd.microsoft.card.adaptive",
         "content": {"type": "AdaptiveCard", "version": "1.4", "body": body},
@@ -163,6 +173,7 @@ fn plain_json(alert: &Alert, event: Event, entries: usize) -> Value {
         .iter()
         .take(MOST_TENANTS)
         .map(|(name, count)| json!({"tenant": short(name), "dead_letters": count}));
+
     json!({
         "kind": "notification",
         "version": 1,
@@ -195,6 +206,7 @@ mod tests {
                 text: text.clone(),
                 command: Some(text.clone()),
             };
+
             let tenants = vec![(text.clone(), 1); 100];
             let alert = Alert {
                 problems: vec![problem; 100],
@@ -202,6 +214,7 @@ mod tests {
                 tenants,
                 ..Alert::new("check", text)
             };
+
             for format in [
                 WebhookFormat::Slack,
                 WebhookFormat::Teams,
@@ -212,6 +225,7 @@ mod tests {
                     body.len() <= 28_000
                         && (body.contains("more not shown") || body.contains("omitted"))
                 );
+
                 let message: Value = serde_json::from_str(&body).unwrap();
                 let blocks = message["blocks"].as_array().cloned().unwrap_or_default();
                 assert!(blocks.len() <= 50);

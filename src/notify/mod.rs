@@ -57,6 +57,7 @@ pub fn send(
         }
         Err(error) => failed(request, error, launch),
     };
+
     let name = &request.webhook;
     let is_down = result
         .as_ref()
@@ -74,6 +75,7 @@ pub fn send(
         ))),
         Some(job) => Some(notifier.recall(format!("{name} {} {job}", request.source))),
     };
+
     let (event, before, after) = match before {
         None => (Some(Event::Report), Posted::default(), Posted::default()),
         Some(Ok(before)) => {
@@ -89,6 +91,7 @@ pub fn send(
             alert.notes.push(format!(
                 "This is posted on every run, because whizbang can't record that it was sent: {why}"
             ));
+
             (
                 alert.news(&Posted::default()).0,
                 Posted::default(),
@@ -96,6 +99,7 @@ pub fn send(
             )
         }
     };
+
     let remembered = match event.map(|event| notifier.post(name, alert, event, &before)) {
         None => {
             // Don't wait for an outage to reveal a typo.
@@ -116,6 +120,7 @@ pub fn send(
                 "could not post to {name}: {}",
                 error.with_causes()
             ));
+
             // The next run still sees the old state, so it tries again.
             Posted {
                 not_before,
@@ -136,6 +141,7 @@ fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
         .as_deref()
         .or(flags.profile.as_deref())
         .or(launch.env.var("WHIZBANG_PROFILE"));
+
     let problem = Problem {
         key: Some("error".to_owned()),
         state: State::Unknown,
@@ -143,6 +149,7 @@ fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
         text: error.with_causes(),
         command: Some(command!("doctor").line()),
     };
+
     Alert {
         problems: vec![problem],
         ..Alert::new(request.source, subject.unwrap_or("the database").to_owned())
@@ -165,6 +172,7 @@ impl Notifier<'_> {
             .fleet
             .as_deref()
             .unwrap_or_default();
+
         let (job, posted) = self.on_database(async |context| {
             let job = format!("{job} {fleet} {}", context.settings.schemas.value.key());
             let posted = context.store.notification_state(&job, None).await?;
@@ -200,12 +208,14 @@ impl Notifier<'_> {
             .iter()
             .flat_map(|problem| &problem.key)
             .any(|key| key.ends_with("dead-letters"));
+
         if about_dead_letters
             && alert.source == "check"
             && self.launch.globals.connection.fleet.is_none()
         {
             alert.tenants = self.on_database(tenants).unwrap_or_default();
         }
+
         alert.redact(&configured_redactor(env).unwrap_or_default());
         post::post(
             &webhook.url(env)?,
@@ -222,9 +232,11 @@ impl Notifier<'_> {
         };
         let flags = &mut launch.globals.connection;
         flags.timeout = Some(DATABASE_TIMEOUT);
+
         if let Some(fleet) = flags.fleet.take() {
             flags.profile = fleet_profiles(&fleet, &launch.env)?.into_iter().next();
         }
+
         // The command has already printed the warnings about the connection.
         launch.run(
             &mut Console::recording(self.console.layout().clone(), Vec::new()),
@@ -242,11 +254,13 @@ async fn tenants(context: &mut Context<'_>) -> Result<Vec<(String, i64)>> {
             None => Ok(Vec::new()),
         }
     });
+
     let rows = found
         .await?
         .into_iter()
         .flatten()
         .filter(|row| row.customer.is_none());
+
     Ok(rows
         .filter_map(|row| Some((row.tenant?, row.not_recovered)))
         .collect())

@@ -43,6 +43,7 @@ pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Res
         if wait > LONGEST_WAIT {
             break;
         }
+
         let response = interruptible(|| {
             std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
             agent
@@ -54,16 +55,19 @@ pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Res
         if response.status().is_success() {
             return Ok(());
         }
+
         // The body is not shown, because it may repeat the URL.
         let retry_after = response
             .headers()
             .get("retry-after")
             .and_then(|value| retry_time(value.to_str().ok()?));
+
         not_before = Some(
             retry_after
                 .ok_or_else(|| failed(format!("the webhook answered {}", response.status())))?,
         );
     }
+
     Err(Failure {
         error: failed("the webhook asked us to try again later".to_owned()),
         not_before,
@@ -79,6 +83,7 @@ fn agent() -> Agent {
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .root_certs(RootCerts::new_with_certs(&roots));
+
     Agent::config_builder()
         .tls_config(tls.build())
         .timeout_global(Some(TIMEOUT))

@@ -52,6 +52,7 @@ pub(super) fn run(
                 "{} shows which services have stuck sagas",
                 command!("saga stuck")
             ));
+
             Err(fleet.offer_each(refusal, &printed::Command::new(typed(&argv, &[]).join(" "))))
         }
         _ if is_change(path) => propose(&mut fleet, &argv),
@@ -62,6 +63,7 @@ pub(super) fn run(
             })
         }
     }?;
+
     Ok(fleet.conclude(status).into())
 }
 
@@ -78,12 +80,14 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     if argv.iter().any(|word| word == "--") {
         return Err(Error::usage("`--` cannot be used in a change with --fleet").hint("remove it"));
     }
+
     let mut dry_run = without(
         argv,
         &["--dry-run", "--plan-only", "--follow", "--report"],
         &[],
     );
     dry_run.push("--dry-run".to_owned());
+
     let command = |previewed: Previewed| {
         let mut words = typed(argv, &["--dry-run"]);
         // By the time the command is pasted, another change may be the last one.
@@ -93,9 +97,11 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
         {
             words.insert(at + 1, id.to_string());
         }
+
         printed::Command::new(words.join(" "))
     };
     let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
+
     // As for one database, a dry run succeeds whatever it finds.
     let only_asks = argv.iter().any(|word| word == "--dry-run");
     Ok(if only_asks && status != ExitStatus::Empty {
@@ -113,6 +119,7 @@ fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
         switches,
         &["--fleet", "--schema", "--output", "-o", "--columns"],
     );
+
     // A printed command begins with its name, so flags that were typed before it go to the end.
     let cli = Cli::command();
     let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
@@ -131,12 +138,14 @@ fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> 
             word.strip_prefix(option)
                 .is_some_and(|value| value.starts_with('=') || !option.starts_with("--"))
         };
+
         if options.contains(&word.as_str()) {
             words.next();
         } else if !switches.contains(&word.as_str()) && !options.iter().any(is_joined) {
             kept.push(word.clone());
         }
     }
+
     kept
 }
 
@@ -163,6 +172,7 @@ mod tests {
     fn a_repeated_command_begins_with_its_name() {
         let argv = ["whizbang", "stream", "--utc", "park", "1"].map(str::to_owned);
         assert_eq!(typed(&argv, &[]), argv[1..]);
+
         let argv = [
             "whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all",
         ]

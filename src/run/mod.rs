@@ -46,6 +46,7 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
             .and_then(|()| streams.stdout.flush());
         return ExitStatus::Ok;
     }
+
     // A panic has its own exit code. The hook has already printed the message.
     let run = AssertUnwindSafe(|| run_command(&argv, env, streams));
     catch_unwind(run).unwrap_or_else(|_| {
@@ -80,6 +81,7 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     cli.globals.connection.printed().adopt();
     set_interactive(console.interactive());
     let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock));
+
     result.unwrap_or_else(|error| fail(&mut console, &error, unreachable, argv))
 }
 
@@ -141,16 +143,19 @@ fn execute(
 ) -> Result<ExitStatus> {
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(Command::Overview(Overview::default()));
+
     // These two are the same for every fleet, and must work when the configuration does not.
     let ignores_fleet = matches!(
         command,
         Command::Help(_) | Command::Config(config::Command::Check(_))
     );
+
     if (ignores_fleet || globals.connection.fleet.is_none())
         && let Some(status) = command.run_alone(console, &globals, &env)?
     {
         return Ok(status);
     }
+
     runbook::stop_with_parent(&env);
     init_logging(globals.output.verbose);
     let hard_limit = match &command {
@@ -175,6 +180,7 @@ fn execute(
         (None, Command::Runner(flags)) => runner::run(&flags, launch, console),
         (None, command) => run_on_database(command, launch, console, argv, short_ids),
     };
+
     // Print the result before posting it, which may take a while.
     let status = result.as_ref().map_or_else(
         |error| fail(console, error, unreachable, argv),
@@ -183,6 +189,7 @@ fn execute(
     notification
         .iter()
         .for_each(|(request, launch)| notify::send(request, &result, launch, console));
+
     Ok(status)
 }
 
@@ -198,6 +205,7 @@ fn notification(command: &Command) -> Option<notify::Request> {
         Command::Report(report) => (&report.notify, "report", None),
         _ => return None,
     };
+
     Some(notify::Request {
         webhook: webhook.clone()?,
         source,
@@ -227,11 +235,13 @@ fn run_on_database(
         if is_change {
             requester::choose_route(context, expanded.as_deref().unwrap_or(argv)).await?;
         }
+
         match expanded {
             Some(argv) => run_line(&argv, context).await,
             None => command.run(context).await,
         }
     };
+
     launch.run(console, async |context| match run(context).await {
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
@@ -267,6 +277,7 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
     {
         return error;
     }
+
     Error::new(ExitStatus::Unavailable, "no database specified")
         .hint(format!(
             "from your .NET service's directory, run {} to set up a profile",
@@ -291,6 +302,7 @@ fn init_logging(verbose: u8) {
         1 => tracing::Level::DEBUG,
         _ => tracing::Level::TRACE,
     };
+
     // If a test runs several commands in one process, the first one sets the level.
     let _ = tracing_subscriber::fmt()
         .with_writer(std::io::stderr)
@@ -310,6 +322,7 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
     if error.kind() == ErrorKind::DisplayVersion {
         return show(&error, is_help, streams);
     }
+
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // Rendering the pages takes a few milliseconds, so do it only when one is shown.
         let mut program =
@@ -318,11 +331,13 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
             .try_get_matches_from_mut(argv)
             .err()
             .unwrap_or(error);
+
         // The process is about to end, and freeing the whole command tree would take a quarter of
         // its time.
         std::mem::forget(program);
         return show(&shown, is_help, streams);
     }
+
     let colour_notes = colour(false, env, streams.stderr_is_terminal);
     let layout = Layout {
         format: Format::Table,
@@ -342,6 +357,7 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
     if named(argv) == "check" {
         return check::unknown(&mut console, &error, State::Unknown);
     }
+
     console.error(&error);
     error.status()
 }
@@ -352,6 +368,7 @@ fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
         .iter()
         .map(|word| word.to_string_lossy().into_owned())
         .collect();
+
     unquoted::reason(&argv, |word| {
         let named =
             [ContextKind::InvalidArg, ContextKind::InvalidValue].map(|kind| error.get(kind));
@@ -376,6 +393,7 @@ fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
     } else {
         text.to_string()
     });
+
     match writeln!(out, "{}", text.trim_end()).and_then(|()| out.flush()) {
         Ok(()) if asked => ExitStatus::Ok,
         Err(error) if asked && error.kind() == std::io::ErrorKind::BrokenPipe => ExitStatus::Ok,
@@ -423,6 +441,7 @@ mod tests {
         ] {
             assert!(shows(line), "{line}");
         }
+
         for line in [
             "whizbang replay --all --yes",
             "whizbang -q audit verify",

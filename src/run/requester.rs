@@ -34,11 +34,13 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         // The command itself reports other errors, after any mistakes in its flags.
         Ok(false) | Err(_) => return Ok(()),
     }
+
     let runners = context
         .store
         .read(async |tx| requests::runners(tx).await)
         .await?;
     context.adopt_server_clock();
+
     let parts = parts(argv, context.now())?;
     let is_dry = parts.has("--dry-run") || parts.path == "reconcile" && !parts.has("--apply");
     match requested(parts.clone()) {
@@ -48,6 +50,7 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         }
         requested => context.route = Route::ToRunner(requested?),
     }
+
     // Prompt as for production if the runner says that it is.
     if let Some(environment) = runners
         .environment
@@ -56,6 +59,7 @@ pub(super) async fn choose_route(context: &mut Context<'_>, argv: &[OsString]) -
         context.settings.environment =
             Some(Sourced::new(environment, Origin::Derived("the runner")));
     }
+
     Ok(())
 }
 
@@ -73,6 +77,7 @@ pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
             parts.path.as_str()
         })
     };
+
     if let Some(what) = direct {
         return Err(Error::new(
             ExitStatus::Forbidden,
@@ -80,9 +85,11 @@ pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
         )
         .hint("use a role with direct access"));
     }
+
     parts
         .options
         .retain(|option| !LOCAL_FLAGS.contains(&option.as_str()));
+
     Ok(parts)
 }
 
@@ -107,6 +114,7 @@ pub(super) fn parts(argv: &[impl Into<OsString> + Clone], now: Instant) -> Resul
         .into_iter()
         .flat_map(clap::Command::get_arguments)
         .filter(|argument| !argument.is_global_set());
+
     for argument in own
         .filter(|argument| !["help", "version"].contains(&argument.get_id().as_str()))
         .filter(is_given)
@@ -120,6 +128,7 @@ pub(super) fn parts(argv: &[impl Into<OsString> + Clone], now: Instant) -> Resul
                 .extend(values(argument, given, now).map(|value| format!("{flag}={value}"))),
         }
     }
+
     Ok(parts)
 }
 
@@ -139,6 +148,7 @@ fn values<'m>(
         Some("TIME|DURATION") => Some(Day::Last),
         _ => None,
     };
+
     given
         .get_raw(argument.get_id().as_str())
         .into_iter()

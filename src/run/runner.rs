@@ -55,6 +55,7 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
     let result = launch.clone().run(console, async |context| {
         serve(id, flags, &launch, context, &mut threads).await
     });
+
     // The threads have received the signal too. Another runner continues what they leave
     // unfinished.
     let begun = Instant::now();
@@ -62,6 +63,7 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
         log_finished(&mut threads, console);
         thread::sleep(Duration::from_millis(20));
     }
+
     match result {
         Err(error) if error.status() != ExitStatus::Interrupted => return Err(error),
         Err(_) if !flags.once => {
@@ -71,12 +73,14 @@ pub(super) fn run(flags: &Flags, launch: Launch, console: &mut Console) -> Resul
                 hard_limit: Some(RECONNECT),
                 ..launch
             };
+
             let _ = launch.run(console, async |context| {
                 context.store.retire_runner(id).await
             });
         }
         _ => {}
     }
+
     Ok(ExitStatus::Ok.into())
 }
 
@@ -91,6 +95,7 @@ async fn serve(
         .settings
         .sagas
         .known("which sagas and repairs the runner supports")?;
+
     let found = context
         .store
         .read(async |tx| Ok(tx.capabilities().clone()))
@@ -106,6 +111,7 @@ async fn serve(
             LIFETIME
         },
     };
+
     context
         .store
         .poll_requests(&runner, Vec::new(), 0)
@@ -118,6 +124,7 @@ async fn serve(
             ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
             _ => error,
         })?;
+
     if !flags.once {
         let environment = runner.environment.as_deref().unwrap_or("none");
         context.console.note(&format!(
@@ -125,6 +132,7 @@ async fn serve(
             runner.service, context.settings.target
         ));
     }
+
     let mut tidied = None::<Instant>;
     let mut is_failing = false;
     loop {
@@ -153,12 +161,14 @@ async fn serve(
                         .console
                         .warn(&format!("{}; retrying", error.with_causes()));
                 }
+
                 // After a failover, the primary is another of the configured servers.
                 context.store.forget_connection();
                 tokio::time::sleep(RECONNECT).await;
                 continue;
             }
         }
+
         if tidied.is_none_or(|at| at.elapsed() > HOUSEKEEPING)
             && context
                 .store
@@ -168,9 +178,11 @@ async fn serve(
         {
             tidied = Some(Instant::now());
         }
+
         if flags.once && threads.is_empty() {
             return Ok(());
         }
+
         tokio::time::sleep(POLL).await;
     }
 }
@@ -197,6 +209,7 @@ fn start(
     let layout = context.console.layout().clone();
     let mut launch = launch.clone();
     launch.globals.connection.schemas = vec![runner.service.clone()];
+
     match thread::Builder::new()
         .stack_size(STACK)
         .spawn(move || handle(&request, runner_id, launch, layout))
@@ -222,6 +235,7 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
         colour: false,
         ..layout
     };
+
     launch.globals.output.fail_if_empty = shown.fail_if_empty;
     shown.connection.clone().adopt();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
@@ -235,6 +249,7 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
             is_takeover,
             transcript: Transcript::default(),
         }));
+
         let reply = match execute(request, &submission, context).await {
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
             result => reply(context, result),
@@ -248,6 +263,7 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
                 .map(|error| format!(": {error}"))
                 .unwrap_or_default()
         );
+
         context
             .store
             .finish_request(id, runner, reply)
@@ -255,6 +271,7 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
             .map(|()| summary)
     });
     let summary = result.unwrap_or_else(|error| format!("not finished: {}", error.with_causes()));
+
     format!("of role {}: {summary}", request.database_role)
 }
 
@@ -265,6 +282,7 @@ async fn execute(
 ) -> Result<Conclusion> {
     let id = request.request_id;
     let started = operation(context, id).await?;
+
     // Relative times count from now, not from the runner's start.
     context.adopt_server_clock();
     let mut command = validate(&submission.words, context)?;
@@ -274,6 +292,7 @@ async fn execute(
         .unwrap_or_else(|| request.database_role.clone());
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
     context.argv = redact_argv(&argv(&command), &context.settings.redactor());
+
     if catalog::effect(&command.path) == Effect::Continues {
         let (id, operation) = own_operation(request, &command, context).await?;
         if context.is_takeover() && command.path != "operation cancel" {
@@ -285,6 +304,7 @@ async fn execute(
             }
         }
     }
+
     let is_plan_only = command.has("--plan-only");
     // If an earlier attempt has started the operation, its members are fixed. Continue with those.
     if let Some(operation) = started {
@@ -292,6 +312,7 @@ async fn execute(
         if !operation.is_open() || operation.plan_digest.is_none() || needs_apply {
             return report_earlier_attempt(context, id, &operation, is_plan_only).await;
         }
+
         command.options.retain(|option| {
             RESUMED_FLAGS
                 .iter()
@@ -299,6 +320,7 @@ async fn execute(
         });
         (command.path, command.positionals) = ("operation resume".to_owned(), vec![id.to_string()]);
     }
+
     command
         .options
         .extend((!is_plan_only).then(|| "--yes".to_owned()));
@@ -338,16 +360,19 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
     let parsed = parts(&line, context.now())
         .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
     let command = requested(parsed)?;
+
     // The order of options doesn't matter, but every word must be one that `parts` kept.
     let sorted = |mut words: Vec<String>| {
         words.sort_unstable();
         words
     };
+
     if sorted(command.words()) != sorted(words.to_vec()) {
         return Err(forbidden(
             "it has global flags, or options that are not written as `--name=value`",
         ));
     }
+
     let notes = usize::from(command.path == "dlq note");
     if command
         .positionals
@@ -358,6 +383,7 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
     {
         return Err(forbidden("it names a file"));
     }
+
     Ok(command)
 }
 
@@ -373,12 +399,14 @@ async fn own_operation(
         .first()
         .and_then(|id| parse_uuid(id).ok())
         .unwrap_or_default();
+
     // Cancelling and the audit log rely on the id that the database read from the request.
     if id != request.operation_id {
         return Err(forbidden(
             "it doesn't end with the operation's id in lowercase, with dashes",
         ));
     }
+
     match operation(context, id).await? {
         Some(found)
             if found.database_role == request.database_role
@@ -409,6 +437,7 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
         Route::OnRunner(requested) => requested.transcript,
         Route::Direct | Route::ToRunner(_) => Transcript::default(),
     };
+
     let mut reply = match result {
         Ok(ended) => Reply {
             exit_code: ended.status as u8,
@@ -422,6 +451,7 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
             ..Reply::default()
         },
     };
+
     match transcript
         .report
         .map(|report| report.render(context.console.layout()))
@@ -430,6 +460,7 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
         Ok(report) => reply.output = transcript.text + &report.unwrap_or_default(),
         Err(error) => reply.warnings.push(error.with_causes()),
     }
+
     for (remark, text) in transcript.remarks {
         if remark == Remark::Warning {
             &mut reply.warnings
@@ -438,5 +469,6 @@ fn reply(context: &mut Context<'_>, result: Result<Conclusion>) -> Reply {
         }
         .push(text);
     }
+
     reply
 }

@@ -44,10 +44,12 @@ impl ShortIds {
         {
             return Self::default();
         }
+
         let mut program = with_ids_as_text(Cli::whole());
         let Ok(matches) = program.try_get_matches_from_mut(argv) else {
             return Self::default();
         };
+
         let (path, given) = innermost_command(&matches);
         let command = path
             .split(' ')
@@ -55,6 +57,7 @@ impl ShortIds {
         let (Some(command), Ok(globals)) = (command, Globals::from_arg_matches(&matches)) else {
             return Self::default();
         };
+
         let is_confirmed = on_terminal
             && globals.output.format == Format::Table
             && !is_set(given, "yes")
@@ -63,6 +66,7 @@ impl ShortIds {
         if !is_safe || globals.connection.fleet.is_some() {
             return Self::default();
         }
+
         let arguments = command
             .get_arguments()
             .filter(|argument| takes_ids(argument));
@@ -72,6 +76,7 @@ impl ShortIds {
         let words = words
             .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
             .collect();
+
         Self {
             path,
             words,
@@ -106,12 +111,14 @@ impl ShortIds {
             };
             found.sort_by_key(|candidate| candidate.id);
             found.dedup_by_key(|candidate| candidate.id);
+
             match found.as_slice() {
                 [] => {}
                 [only] => drop(whole.insert(word.as_str(), only.id)),
                 several => return Err(ambiguous(word, several)),
             }
         }
+
         Ok(replaced(&self.argv, &whole))
     }
 }
@@ -150,6 +157,7 @@ async fn search(
                     .hint("use the whole id")
                 })
         };
+
         match space {
             IdSpace::Messages => {
                 found.extend(context.store.read_each(search).await?.into_iter().flatten())
@@ -160,6 +168,7 @@ async fn search(
             }
         }
     }
+
     Ok(found)
 }
 
@@ -173,6 +182,7 @@ async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result
     {
         return Ok(Vec::new());
     }
+
     let mut found = Vec::new();
     let search = sources::each(context, &definitions, |definition, saga, _| {
         let id = parse_uuid(&saga.saga_id)
@@ -183,6 +193,7 @@ async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result
             kind: format!("saga: {}", definition.name),
         }));
     });
+
     // A query that failed may hide another match.
     Ok(if search.await? == ExitStatus::Ok {
         found
@@ -201,6 +212,7 @@ fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
         "'{word}' matches {count} ids; the last digits of an id vary the most"
     ));
     let listed = candidates.iter().take(MAX_CANDIDATES);
+
     listed.fold(error, |error, Candidate { id, kind }| {
         error.hint(format!("{id} ({kind})"))
     })
@@ -225,6 +237,7 @@ fn with_ids_as_text(command: clap::Command) -> clap::Command {
             argument
         }
     };
+
     command.mut_args(as_text).mut_subcommands(with_ids_as_text)
 }
 
@@ -240,6 +253,7 @@ fn replaced(argv: &[OsString], whole: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
         let value = value_of(word);
         Some(format!("{}{}", word.strip_suffix(value)?, whole.get(value)?).into())
     };
+
     argv.iter()
         .map(|word| {
             word.to_str()

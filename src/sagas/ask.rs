@@ -52,6 +52,7 @@ impl Questions {
         if let Some(last) = self.last {
             tokio::time::sleep(self.pause.saturating_sub(last.elapsed())).await;
         }
+
         self.last = Some(Instant::now());
         let asked = ask(context, probe, saga_id).await?;
         self.asked += 1;
@@ -98,6 +99,7 @@ async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<
             Err(wrong) => (Answer::Unknown(wrong.to_string()), None),
         },
     };
+
     Ok(Reply {
         answer,
         details,

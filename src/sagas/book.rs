@@ -35,9 +35,11 @@ pub async fn keep(
         saga: Some(definition.name.clone()),
         timeout: None::<Duration>,
     };
+
     let Some(at) = context.store.server_now() else {
         return Ok(violations);
     };
+
     let violations = match merged(violations.clone()) {
         Ok(merged) => merged,
         Err(why) => {
@@ -47,6 +49,7 @@ pub async fn keep(
             return Ok(violations);
         }
     };
+
     let verdict = if violations.is_empty() {
         Verdict::Holds
     } else {
@@ -60,6 +63,7 @@ pub async fn keep(
         at,
         error: None,
     };
+
     match context.store.record_check(service, &checked).await {
         Ok(recorded) => Ok(unsettled(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
@@ -93,6 +97,7 @@ pub async fn failed_compensations(
             "for": failed.invariant, "undone": failed.undone, "remains": failed.remains, "why": failed.why,
         }),
     });
+
     keep(
         context,
         definition,

@@ -73,12 +73,14 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let Some((program, arguments)) = command.split_first() else {
         return CommandResult::failure(Termination::NotStarted, "no program is specified");
     };
+
     let mut process = Command::new(program);
     process.args(arguments).env_clear().envs(env.variables());
     process
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
+
     // A separate process group lets us kill its children too.
     process.process_group(0).kill_on_drop(true);
     let mut child = match process.spawn() {
@@ -93,6 +95,7 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let group = ProcessGroup(child.id());
     let output = child.stdout.take();
     let complaint = child.stderr.take();
+
     // Read until both pipes close, because a background child may still write the answer.
     let (output, complaint, status) = tokio::join!(
         read_beginning(output, LONGEST_OUTPUT),
@@ -100,11 +103,13 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
         child.wait()
     );
     drop(group);
+
     let termination = match status.as_ref().ok().and_then(|status| status.code()) {
         Some(0) => Termination::Succeeded,
         Some(_) => Termination::Failed,
         None => Termination::Killed,
     };
+
     let output = match status {
         Err(error) => Err(format!("could not wait for it: {error}")),
         Ok(status) if !status.success() => Err(format!("it failed ({status})")),
@@ -113,6 +118,7 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
             String::from_utf8(output.bytes).map_err(|_| "its output is not valid UTF-8".to_owned())
         }
     };
+
     CommandResult {
         termination,
         output,
@@ -135,6 +141,7 @@ async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> Capt
             .take(most)
             .read_to_end(&mut beginning.bytes)
             .await;
+
         beginning.more = tokio::io::copy(&mut pipe, &mut tokio::io::sink())
             .await
             .is_ok_and(|rest| rest > 0);
@@ -172,6 +179,7 @@ mod tests {
             .enable_all()
             .build()
             .unwrap();
+
         runtime.block_on(run(&command, limit, &env))
     }
 
@@ -183,12 +191,15 @@ mod tests {
             ended("cat; printf %s \"$WHO\"", LONG).output.as_deref(),
             Ok("ann")
         );
+
         let failed = ended("echo no >&2; echo '{}'; exit 3", LONG);
         assert_eq!(failed.output.unwrap_err(), "it failed (exit status: 3)");
         assert_eq!(failed.complaint, "no");
+
         let killed = ended("kill -9 $$", LONG);
         assert_eq!(killed.termination, Termination::Killed);
         assert!(killed.output.unwrap_err().contains("signal: 9"));
+
         // The command succeeded, even though its output is too long to use.
         let talkative = ended("head -c 70000 /dev/zero", LONG);
         assert_eq!(talkative.termination, Termination::Succeeded);
@@ -209,6 +220,7 @@ mod tests {
                 .is_err()
         );
         assert!(begun.elapsed() < Duration::from_secs(10));
+
         std::thread::sleep(Duration::from_millis(2_500));
         assert!(!mark.exists(), "what it started went on");
     }

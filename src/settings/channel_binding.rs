@@ -11,6 +11,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     else {
         return Ok(());
     };
+
     let mut error = Error::config(format!(
         "channel_binding from {} has an unsupported value; allowed values: disable, prefer",
         given.origin
@@ -19,6 +20,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     if in_variable {
         error = error.hint("run `unset PGCHANNELBINDING`");
     }
+
     let has_roots = lookup.value("sslrootcert").is_some();
     if has_roots
         && lookup
@@ -31,6 +33,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
             error.hint("remove it; sslmode=verify-full already verifies the server")
         });
     }
+
     let better = if has_roots {
         &["sslmode=verify-full"][..]
     } else {
@@ -48,11 +51,13 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
             "run `export {variables}` to verify the server instead"
         )));
     };
+
     let old = |name: &&str| Some(format!("`{name}={}`", string.get(name)?));
     let old: Vec<String> = ["sslmode", "channel_binding"]
         .iter()
         .filter_map(old)
         .collect();
+
     Err(error.hint(format!(
         "use `{}` in place of {} to verify the server instead",
         string.written(better),

@@ -58,10 +58,12 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut of_file = Problems::default();
     findings.extend(check_file(env));
+
     if let Some(configuration) = file::load(env, &mut of_file) {
         findings.extend(check_profiles(flags, env, &configuration));
         findings.extend(check_invariants(&configuration));
     }
+
     // Report errors in the file even if this run would not need it.
     findings.extend(of_file.into_all().iter().map(Finding::from_error));
     let mut problems = Problems::default();
@@ -71,6 +73,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
         .iter()
         .map(Finding::from_error)
         .collect::<Vec<_>>();
+
     for finding in of_selection {
         // The active profile was already checked with the others.
         if !findings
@@ -80,6 +83,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
             findings.push(finding);
         }
     }
+
     if flags.database_url.as_deref().is_some_and(holds_password) {
         let mut finding = Finding::new(
             Severity::Warning,
@@ -90,6 +94,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
             .push("use WHIZBANG_DATABASE_URL, a profile or ~/.pgpass".to_owned());
         findings.push(finding);
     }
+
     if let Some(settings) = settings {
         findings.extend(
             settings
@@ -98,10 +103,12 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
                 .iter()
                 .map(|note| Finding::new(Severity::Warning, note)),
         );
+
         findings.push(Finding::new(Severity::Fine, target(&settings)));
         findings.push(Finding::new(Severity::Fine, settings.target.origins()));
         let protection = format!("the connection is {}", settings.target.protection());
         findings.push(Finding::new(Severity::Fine, protection));
+
         let rules: Vec<&str> = settings
             .judge
             .shown()
@@ -109,6 +116,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
             .iter()
             .map(|rule| rule.name.as_str())
             .collect();
+
         if !rules.is_empty() {
             let message = format!(
                 "these rules classify errors before the built-in rules apply: {}",
@@ -117,6 +125,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
             findings.push(Finding::new(Severity::Fine, message));
         }
     }
+
     findings
 }
 
@@ -142,12 +151,14 @@ fn check_file(env: &Env) -> Option<Finding> {
             format!("no configuration file at {shown}"),
         ));
     }
+
     if is_exposed(&path) {
         let message = format!("{shown} contains a password and is readable by other users");
         let mut finding = Finding::new(Severity::Warning, message);
         finding.remedies.push(format!("run `chmod 600 {shown}`"));
         return Some(finding);
     }
+
     // `check` reports unreadable and invalid files.
     None
 }
@@ -171,6 +182,7 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     let Some(shown) = &configuration.shown else {
         return Vec::new();
     };
+
     let names: Vec<_> = configuration
         .invariants
         .iter()
@@ -183,6 +195,7 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
             format!("{shown} defines these invariants: {}", names.join(", ")),
         ));
     }
+
     for invariant in &configuration.invariants {
         for profile in invariant.profiles.iter().flatten() {
             if !is_demo(profile) && !configuration.profiles.contains_key(profile) {
@@ -195,6 +208,7 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
             }
         }
     }
+
     findings
 }
 
@@ -205,6 +219,7 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
     let Some(shown) = configuration.shown.clone() else {
         return findings;
     };
+
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
     let listed = if names.is_empty() {
         "no profile".to_owned()
@@ -215,6 +230,7 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
         Severity::Fine,
         format!("{shown} is readable and has {listed}"),
     ));
+
     if !configuration.sagas.is_empty() {
         let sagas = configuration
             .sagas
@@ -223,12 +239,14 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
                 Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
                 None => name.clone(),
             });
+
         let message = format!(
             "{shown} defines these sagas: {}",
             sagas.collect::<Vec<_>>().join(", ")
         );
         findings.push(Finding::new(Severity::Fine, message));
     }
+
     if let Some(name) = &configuration.default_profile
         && !is_demo(&name.value)
         && !configuration.profiles.contains_key(&name.value)
@@ -240,6 +258,7 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
         );
         findings.push(Finding::new(Severity::Error, message));
     }
+
     for (what, name) in configuration.classification.profiles() {
         if !is_demo(name) && !configuration.profiles.contains_key(name) {
             let message =
@@ -247,11 +266,13 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
             findings.push(Finding::new(Severity::Warning, message));
         }
     }
+
     for (name, profile) in &configuration.profiles {
         let origin = Origin::Profile {
             name: name.clone(),
             file: shown.clone(),
         };
+
         for finding in profile_problems(profile, origin, env)
             .into_all()
             .iter()
@@ -263,6 +284,7 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
             }
         }
     }
+
     findings
 }
 
@@ -272,12 +294,14 @@ fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problem
     if let Some(schema) = &profile.schema {
         problems.keep(input::refuse_bad_name("schema", schema, &origin));
     }
+
     if let Some(timeout) = profile.statement_timeout {
         problems.keep(input::refuse_beyond_server(&Sourced::new(
             timeout,
             origin.clone(),
         )));
     }
+
     if let Some(url) = &profile.url
         && let Some(url) = problems.keep(ConnectionString::parse(url, &origin))
         && let Some(lookup) = problems.keep(Lookup::open(Some(&Sourced::new(url, origin)), env))
@@ -285,5 +309,6 @@ fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problem
         target::resolve(&lookup, env, &mut problems);
         problems.keep(connect_timeout_of(&lookup));
     }
+
     problems
 }

@@ -100,12 +100,14 @@ impl Classification {
             Some(names) => profile.is_some_and(|profile| names.iter().any(|name| name == profile)),
         };
         let default = Limits::default();
+
         let JudgementFile {
             attempts,
             same_error,
             after_retries,
             by_type,
         } = self.judgement;
+
         let other = |one: ByTypeFile| {
             let ByTypeFile {
                 message_type,
@@ -114,6 +116,7 @@ impl Classification {
                 after_retries,
                 ..
             } = one;
+
             Some(Override {
                 message_type: message_type?,
                 attempts,
@@ -121,6 +124,7 @@ impl Classification {
                 after_retries,
             })
         };
+
         Judge {
             rules: self
                 .rules
@@ -149,11 +153,13 @@ impl Classification {
                 &rule.profiles,
             )
         });
+
         let numbers = self
             .judgement
             .by_type
             .iter()
             .map(|one| ("judgement.by_type".to_owned(), &one.profiles));
+
         rules.chain(numbers).flat_map(|(what, profiles)| {
             profiles
                 .iter()
@@ -173,15 +179,18 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
                 faults.push(Fault::new(at, format!("{path} has no {key}")));
             }
         }
+
         let conditions = keys
             .iter()
             .filter(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
+
         if conditions.count() == 0 {
             faults.push(Fault::new(
                 at,
                 format!("{path} has no condition, so it would match everything"),
             ));
         }
+
         let name = keys
             .iter()
             .find(|(key, _)| key.get_ref() == "name")
@@ -189,6 +198,7 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
         let Some(name) = name.map(str::to_owned) else {
             return;
         };
+
         if name.trim().is_empty() || name.chars().any(char::is_control) {
             faults.push(Fault::new(
                 at,
@@ -205,6 +215,7 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
                 format!("{path}: duplicate rule name `{name}`"),
             ));
         }
+
         names.push(name);
     });
 }
@@ -218,6 +229,7 @@ pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
             key_problems::<JudgementFile>(&one, "judgement", faults);
             continue;
         }
+
         each(
             value,
             "judgement.by_type",
@@ -253,6 +265,7 @@ fn each(
         faults.push(wrong(value.span().start));
         return;
     };
+
     for (number, item) in items.iter().enumerate() {
         match item.get_ref() {
             DeValue::Table(keys) => {
@@ -313,12 +326,14 @@ fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(
             while let Some(Value(value)) = list.next_element::<Value<T>>()? {
                 values.push(value);
             }
+
             if values.is_empty() {
                 return Err(serde::de::Error::custom("an empty list matches nothing"));
             }
             Ok(values)
         }
     }
+
     deserializer.deserialize_any(Values(PhantomData))
 }
 

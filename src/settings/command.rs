@@ -50,9 +50,11 @@ impl SecretCommand {
                 self.key
             )));
         }
+
         if !self.env.has_terminal() {
             return self.output_within(LIMIT);
         }
+
         let _turn = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
         self.output_within(LIMIT_ON_TERMINAL)
     }
@@ -65,6 +67,7 @@ impl SecretCommand {
             .stdout(Stdio::piped())
             .env_clear()
             .envs(self.env.variables());
+
         // The command must not consume our standard input, which may contain message ids.
         match self
             .env
@@ -107,6 +110,7 @@ impl SecretCommand {
                 Err(cause) => return Err(failed("could not be monitored").because(cause)),
             }
         };
+
         // A process that the command left behind may hold the pipe open.
         let left = || {
             deadline
@@ -117,11 +121,13 @@ impl SecretCommand {
             .1
             .recv_timeout(left().min(Duration::from_secs(1)))
             .unwrap_or_default();
+
         if !status.success() {
             let error = failed(&format!("failed ({status})"))
                 .hint("run the command in a shell; it should print one line and exit with 0");
             return Err(with_complaint(error, &complaint));
         }
+
         let Ok(output) = outputs.0.recv_timeout(left()) else {
             stop(&mut child);
             return Err(failed(
@@ -131,6 +137,7 @@ impl SecretCommand {
         let Ok(output) = String::from_utf8(output) else {
             return Err(failed("printed invalid UTF-8"));
         };
+
         match output.trim() {
             "" => Err(with_complaint(failed("printed nothing"), &complaint)),
             line if line.contains('\n') => {
@@ -157,6 +164,7 @@ fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Ve
             let _ = pipe.by_ref().take(LONGEST_OUTPUT).read_to_end(&mut output);
             let _ = std::io::copy(&mut pipe, &mut std::io::sink());
         }
+
         // The receiver is gone if the time ran out.
         let _ = sender.send(output);
     });
@@ -182,6 +190,7 @@ fn stop(child: &mut Child) {
             nix::sys::signal::Signal::SIGKILL,
         );
     }
+
     let _ = child.kill();
     let _ = child.wait();
 }
@@ -202,6 +211,7 @@ mod tests {
             origin: Origin::Default,
             env,
         };
+
         Ok(command
             .output_within(Duration::from_millis(500))?
             .reveal()

@@ -24,6 +24,7 @@ pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
             .join("whizbang")
             .join("demo"),
     };
+
     Some(folder.join("config.toml"))
 }
 

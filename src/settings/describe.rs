@@ -135,12 +135,14 @@ fn judgement(judge: &Judge) -> [SettingRow; 4] {
         } else {
             "configuration file"
         };
+
         SettingRow {
             key,
             value: Some(value),
             origin: Some(origin.to_owned()),
         }
     };
+
     let limits = judge.limits;
     let standard = Limits::default();
     let rules: Vec<&str> = judge.rules.iter().map(|rule| rule.name.as_str()).collect();
@@ -152,6 +154,7 @@ fn judgement(judge: &Judge) -> [SettingRow; 4] {
         },
         _ => row("classify", rules.join(", "), false),
     };
+
     [
         classify,
         row(

@@ -66,6 +66,7 @@ impl Candidate {
             .filter(|_| is_generic)
             .unwrap_or(&self.name)
             .to_lowercase();
+
         name.replace(
             |letter: char| !letter.is_ascii_alphanumeric() && letter != '_',
             "-",
@@ -99,23 +100,27 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dis
         .absolute(path)
         .canonicalize()
         .map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))?;
+
     if path
         .extension()
         .is_some_and(|extension| PROJECT_FILES.iter().any(|known| extension == *known))
     {
         path.pop();
     }
+
     let mut search = Search {
         env,
         root: &path,
         found: Discovery::default(),
     };
+
     if path.is_dir() {
         search.folder(&path, DEPTH);
         search.variables();
     } else {
         search.file(&path, None, Layer::Base, environment_of(&path));
     }
+
     let mut found = search.found;
     let current = environment
         .or(env.var("DOTNET_ENVIRONMENT"))
@@ -127,21 +132,25 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dis
             .is_none_or(|name| environment_name(name) == environment_name(current))
     };
     let all = found.candidates.clone();
+
     for one in &mut found.candidates {
         let overrides = |other: &Candidate| {
             let same_project =
                 other.project.is_none() || one.project.is_none() || other.project == one.project;
             other.layer > one.layer && same_project && other.name.eq_ignore_ascii_case(&one.name)
         };
+
         // The library's `NAME-init` string only bypasses the pooler for its migrations.
         let is_extra = one
             .name
             .strip_suffix("-init")
             .is_some_and(|name| all.iter().any(|other| other.name == name));
+
         one.is_effective = applies(one)
             && !is_extra
             && !all.iter().any(|other| applies(other) && overrides(other));
     }
+
     found.candidates.sort_by_key(|one| {
         (
             !one.is_effective,
@@ -150,6 +159,7 @@ pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Dis
             one.layer,
         )
     });
+
     Ok(found)
 }
 
@@ -181,6 +191,7 @@ impl Search<'_> {
         let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
         let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
         paths.sort();
+
         let development = || Some(DEVELOPMENT.to_owned());
         for path in paths {
             let name = path.file_name().and_then(OsStr::to_str).unwrap_or_default();
@@ -214,6 +225,7 @@ impl Search<'_> {
             .split_once('<')?
             .0
             .trim();
+
         let folder = match self.env.var("APPDATA") {
             Some(data) => Path::new(data).join("Microsoft/UserSecrets"),
             None => self.env.home()?.join(".microsoft/usersecrets"),
@@ -238,6 +250,7 @@ impl Search<'_> {
                 .push(Error::config(format!("cannot read {place}: {why}")));
             Vec::new()
         });
+
         for (key, value) in settings {
             // launchSettings.json has the variables of each launch profile.
             let variable = key
@@ -246,6 +259,7 @@ impl Search<'_> {
             let Some(name) = connection_name(variable) else {
                 continue;
             };
+
             self.add(
                 &value,
                 Candidate {
@@ -273,6 +287,7 @@ impl Search<'_> {
             .filter_map(|(name, value)| Some((name.to_str()?, value.to_str()?)));
         let (named, others): (Vec<_>, Vec<_>) =
             variables.partition(|(name, _)| connection_name(name).is_some());
+
         // Aspire also sets `MY_DB_URI` for `my-db`. It is only needed if the ordinary variable is
         // missing.
         let is_repeated = |name: &str| {
@@ -281,6 +296,7 @@ impl Search<'_> {
                 .filter_map(|(variable, _)| connection_name(variable))
                 .any(|known| known.replace('-', "_").eq_ignore_ascii_case(name))
         };
+
         let uris = others
             .iter()
             .filter(|(_, value)| value.starts_with("postgres"))
@@ -290,9 +306,11 @@ impl Search<'_> {
                     .filter(|name| !is_repeated(name))?;
                 Some((name.to_lowercase().replace('_', "-"), variable, value))
             });
+
         let ordinary = named.iter().filter_map(|&(variable, value)| {
             Some((connection_name(variable)?.to_owned(), variable, value))
         });
+
         for (name, variable, value) in ordinary.chain(uris) {
             self.add(
                 value,
@@ -317,6 +335,7 @@ impl Search<'_> {
         if value.trim().is_empty() {
             return;
         }
+
         match ConnectionString::parse(
             value,
             &Origin::File(format!("{} ({})", candidate.place, candidate.name)),

@@ -24,6 +24,7 @@ impl Env {
             .map(PathBuf::from)
             .or_else(|| account.as_ref().map(|(_, home)| home.clone()))
             .or_else(std::env::home_dir);
+
         Self {
             variables,
             home,

@@ -123,6 +123,7 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
             "invalid duration ({cause}); use a value such as 30s or 2m"
         ))
     })?;
+
     if duration.is_zero() {
         return Err(serde::de::Error::custom(
             "zero is not allowed because it would mean no limit",
@@ -154,6 +155,7 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
     let Some(path) = config_path(env) else {
         return Some(Configuration::default());
     };
+
     let configuration = load_from(&path, env, user_problems, problems)?;
     if configuration.is_none() && env.var("WHIZBANG_CONFIG").is_some() {
         let shown = env.display(&path);
@@ -163,6 +165,7 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
         );
         return None;
     }
+
     Some(configuration.unwrap_or_default())
 }
 
@@ -181,6 +184,7 @@ pub fn usable_profiles(env: &Env) -> Vec<String> {
         load(env, &mut problems),
         load_demo(env, &mut problems).flatten(),
     ];
+
     files
         .into_iter()
         .flatten()
@@ -286,6 +290,7 @@ fn parse<T: for<'de> Deserialize<'de>>(
             None
         }
     };
+
     let sound = faults.is_empty();
     for fault in faults.into_iter().take(REPORTED_MISTAKES) {
         let line = text
@@ -296,6 +301,7 @@ fn parse<T: for<'de> Deserialize<'de>>(
             fault.message
         )));
     }
+
     parsed.filter(|_| sound)
 }
 
@@ -325,6 +331,7 @@ fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
             faults.push(Fault::new(name.span().start, message));
         }
     }
+
     configuration_problems(table, faults);
 }
 
@@ -368,6 +375,7 @@ fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
                 _ => None,
             },
         );
+
     profiles
         .flat_map(|profiles| profiles.iter())
         .map(|(name, _)| name.get_ref().as_ref())
@@ -389,6 +397,7 @@ pub(super) fn exactly_one_of(
         .iter()
         .filter_map(|name| Some(table.get_key_value(*name)?.0))
         .collect();
+
     match found[..] {
         [_] => {}
         [first, second, ..] => faults.push(Fault::new(
@@ -405,6 +414,7 @@ pub(super) fn exactly_one_of(
                 .map(|(key, _)| key.span().start)
                 .min()
                 .unwrap_or(0);
+
             faults.push(Fault::new(
                 at,
                 format!("{path} has neither {}", names.join(" nor ")),
@@ -447,6 +457,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     let Err(cause) = T::deserialize(table.into_deserializer()) else {
         return;
     };
+
     let at = key.span().start;
     let path = if path.is_empty() {
         name.to_owned()
@@ -455,6 +466,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     };
     let message = cause.message();
     let expected = || message.rsplit(", expected ").next().unwrap_or_default();
+
     if message.starts_with("unknown field") {
         let allowed = expected().trim_start_matches("one of ").to_owned();
         faults.push(Fault::new(
@@ -475,6 +487,7 @@ pub(super) fn wrong_type(at: usize, path: &str, value: &DeValue<'_>, expected: &
     } else {
         "a"
     };
+
     Fault::new(
         at,
         format!(

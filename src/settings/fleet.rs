@@ -27,6 +27,7 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
     if let Some(fleet) = fleets.remove(name) {
         return Ok(fleet.profiles);
     }
+
     let known: Vec<String> = fleets.into_keys().collect();
     Err(
         Error::config(format!("unknown fleet `{name}`")).hint(if known.is_empty() {
@@ -57,6 +58,7 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
             faults.push(wrong_type(at, &path, fleet.get_ref(), "a table"));
             continue;
         };
+
         key_problems::<FleetFile>(keys, &path, faults);
         let Ok(FleetFile { profiles }) = FleetFile::deserialize(fleet.clone().into_deserializer())
         else {
@@ -65,6 +67,7 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
         if profiles.is_empty() {
             faults.push(Fault::new(at, format!("{path} has no profiles")));
         }
+
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
                 faults.push(Fault::new(

@@ -51,6 +51,7 @@ pub(super) fn refuse_bad_name(what: &str, given: &str, origin: &Origin) -> Resul
             format!("the {what} from {origin} is empty"),
         ));
     }
+
     if escape_terminal(given) != given {
         return Err(invalid_value(
             origin,

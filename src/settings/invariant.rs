@@ -33,6 +33,7 @@ impl InvariantFile {
         if !self.profiles.as_ref().is_none_or(named) {
             return None;
         }
+
         Some(Invariant {
             name: self.name?,
             query: Query::Configured(self.query?),
@@ -61,6 +62,7 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             faults.push(wrong_type(at, "invariant", section.get_ref(), "a table"));
             continue;
         };
+
         key_problems::<InvariantFile>(keys, "invariant", faults);
         for required in ["name", "query"] {
             match keys.get(required).map(Spanned::get_ref) {
@@ -74,6 +76,7 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
                 Some(_) => {}
             }
         }
+
         let Some(DeValue::String(name)) = keys.get("name").map(Spanned::get_ref) else {
             continue;
         };

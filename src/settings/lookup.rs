@@ -44,6 +44,7 @@ impl<'a> Lookup<'a> {
                 .get(name)
                 .map(|value| Sourced::new(value.to_owned(), string.origin.clone()))
         };
+
         self.strings
             .iter()
             .find_map(given)
@@ -81,10 +82,12 @@ impl<'a> Lookup<'a> {
                 );
             }
         }
+
         for parameter in PARAMETERS {
             let Some(given) = self.value(parameter.name) else {
                 continue;
             };
+
             let origin = &given.origin;
             match parameter.treatment {
                 Treatment::Used | Treatment::Ignored => {}

@@ -59,6 +59,7 @@ fn mask_assignment(word: &str) -> String {
         .iter()
         .filter_map(|key| lower.find(key).map(|at| at + key.len()))
         .min();
+
     match found {
         Some(at) => format!("{}{MASK}{}", &word[..at], trailing_space(word)),
         None => word.to_owned(),
@@ -78,6 +79,7 @@ pub(super) fn printable(text: &str, limit: usize) -> String {
     } else {
         ""
     };
+
     format!("{}{rest}", escape_terminal(&shown))
 }
 

@@ -42,6 +42,7 @@ impl NewProfile {
             password_command: self.password_command.clone(),
             ..ProfileFile::default()
         };
+
         let origin = Origin::File(self.connection.place.clone());
         let profile = Profile {
             name: Sourced::default(self.name.clone()),
@@ -54,6 +55,7 @@ impl NewProfile {
             env,
             &mut problems,
         );
+
         match (problems.into_first(), target) {
             (None, Some(target)) => Ok(profile.complete(target, env)),
             (problem, _) => Err(problem
@@ -74,11 +76,13 @@ impl NewProfile {
                 "a profile name may contain only letters, digits, `-` and `_`",
             ));
         }
+
         if is_demo(name) {
             return Err(Error::usage(format!(
                 "the name {name} is reserved for the demo"
             )));
         }
+
         let path = file::config_path(env).ok_or_else(|| {
             Error::config("there is no home directory for the configuration file")
                 .hint("set WHIZBANG_CONFIG")
@@ -86,12 +90,14 @@ impl NewProfile {
         let shown = env.display(&path);
         let before = file::read(&path, &shown)?.unwrap_or_default();
         let known = file::validate(&before, &shown)?;
+
         if known.profiles.contains_key(name) {
             return Err(
                 Error::usage(format!("{shown} already has a profile named {name}"))
                     .hint("choose another name with `--name`, or remove that profile first"),
             );
         }
+
         // A default profile overrides these variables, which would redirect the user's scripts.
         let has_default = ["DATABASE_URL", "PGHOST", "PGSERVICE"]
             .iter()
@@ -108,6 +114,7 @@ impl NewProfile {
         } else {
             "\n"
         };
+
         let added = |text: String| {
             if before.contains("\r\n") {
                 text.replace('\n', "\r\n")
@@ -115,12 +122,14 @@ impl NewProfile {
                 text
             }
         };
+
         let text = format!(
             "{}{before}{}",
             added(top),
             added(format!("{end_of_line}\n{}", self.section()))
         );
         file::validate(&text, &shown)?;
+
         Ok(Rewritten {
             path,
             text,
@@ -140,12 +149,14 @@ impl NewProfile {
             }
             UrlSource::Variable { env } => format!("env = {}", json!(env)),
         };
+
         let settings = [
             ("user", &self.user),
             ("password_command", &self.password_command),
             ("schema", &self.schema),
             ("environment", &self.environment),
         ];
+
         let lines = settings
             .iter()
             .filter_map(|(key, value)| Some(format!("{key} = {}\n", json!(value.as_ref()?))));

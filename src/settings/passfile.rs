@@ -31,12 +31,14 @@ pub(super) fn find(
     let Ok(metadata) = std::fs::metadata(&path) else {
         return None;
     };
+
     if !metadata.is_file() {
         notes.push(format!(
             "the password file {shown} is ignored because it is not a regular file"
         ));
         return None;
     }
+
     if is_open_to_others(&metadata) {
         notes.push(format!(
             "the password file {shown} is ignored because other users can read it; run `chmod 600 \
@@ -44,6 +46,7 @@ pub(super) fn find(
         ));
         return None;
     }
+
     let bytes = match std::fs::File::open(&path).and_then(|file| read_bytes(file, SETTINGS_BYTES)) {
         Ok(bytes) => bytes,
         Err(cause) => {
@@ -51,6 +54,7 @@ pub(super) fn find(
             return None;
         }
     };
+
     // A line in another encoding does not spoil the others.
     let lines = bytes
         .split(|byte| *byte == b'\n')
@@ -99,6 +103,7 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
     if line.starts_with('#') {
         return None;
     }
+
     let mut rest = line;
     for expected in [
         &host_of(login.host),
@@ -112,6 +117,7 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
         }
         rest = after;
     }
+
     let password = split_field(rest).map_or(rest, |(password, _)| password);
     let password = unescape(password);
     (!password.is_empty()).then_some(password)

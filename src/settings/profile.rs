@@ -71,6 +71,7 @@ pub(super) fn select(
             };
             let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
             let url = problems.keep(profile.url(env))?;
+
             Some(SelectedSource {
                 url: Some(url),
                 profile: Some(profile),
@@ -89,11 +90,13 @@ fn choose(
     if let Some(choice) = named(flags, env)? {
         return Ok(choice);
     }
+
     if let Some(name) =
         configuration.and_then(|configuration| configuration.default_profile.clone())
     {
         return Ok(SourceChoice::Profile(name));
     }
+
     Ok(variable(env, "DATABASE_URL").map_or(SourceChoice::Neither, SourceChoice::Url))
 }
 
@@ -119,6 +122,7 @@ fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
         }
         (None, None) => {}
     }
+
     match (
         variable(env, "WHIZBANG_DATABASE_URL"),
         variable(env, "WHIZBANG_PROFILE"),
@@ -157,6 +161,7 @@ fn find(
                 name: name.value.clone(),
                 file,
             };
+
             Some(Profile {
                 name,
                 origin,
@@ -180,6 +185,7 @@ fn unknown(
         "unknown profile `{}` (from {})",
         name.value, name.origin
     ));
+
     match shown {
         Some(file) if configuration.profiles.is_empty() => {
             error.hint(format!("add a profile to {file}"))
@@ -228,6 +234,7 @@ impl Profile {
             .user
             .iter()
             .for_each(|user| url.value.set_user(user));
+
         Ok(url)
     }
 

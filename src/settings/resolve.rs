@@ -103,6 +103,7 @@ fn sagas(written: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Defi
         (Some(names), Some(profile)) => names.iter().any(|name| name == profile),
         (Some(_), None) => false,
     };
+
     written
         .into_iter()
         .filter(|(_, file)| holds(file))
@@ -139,6 +140,7 @@ fn overridden_production_profile(
     let name = &configuration.default_profile.as_ref()?.value;
     let environment = configuration.profiles.get(name)?.environment.as_deref()?;
     let wanted = matches!(url.origin, Origin::Variable(_)) && is_production(environment);
+
     wanted.then(|| Sourced::new(name.clone(), url.origin.clone()))
 }
 
@@ -170,6 +172,7 @@ pub(super) fn gather(
     } else {
         env.clone()
     };
+
     // HOME is a path, so it need not be UTF-8.
     let texts = VARIABLES.iter().filter(|variable| variable.name != "HOME");
     for variable in texts.filter(|variable| env.is_garbled(variable.name)) {
@@ -178,6 +181,7 @@ pub(super) fn gather(
             variable.name
         )));
     }
+
     let mut of_file = Problems::default();
     let configuration = if demo {
         Some(Configuration::default())
@@ -185,6 +189,7 @@ pub(super) fn gather(
         file::load(env, &mut of_file)
     };
     let mut left_out = None;
+
     // During an outage, a typo in the file must not block a connection that does not need the file.
     if profile::needs_configuration(flags, env) {
         problems.append(of_file);
@@ -193,6 +198,7 @@ pub(super) fn gather(
             .into_first()
             .map(|fault| Arc::from(fault.with_causes()));
     }
+
     let selected = profile::select(flags, env, configuration.as_ref(), problems);
     // Without the requested profile or URL, we would resolve the wrong target.
     let mut selected = selected.unwrap_or_default();
@@ -210,6 +216,7 @@ pub(super) fn gather(
     };
     let lookup = lookup.unwrap_or_else(|| Lookup::without_service(selected.url.as_ref(), env));
     let configuration = selected.demo.take().or(configuration);
+
     let inputs = Inputs {
         flags,
         env,
@@ -217,6 +224,7 @@ pub(super) fn gather(
         lookup,
         left_out,
     };
+
     inputs.assemble(target, configuration.unwrap_or_default(), problems)
 }
 
@@ -239,6 +247,7 @@ pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration
     let Some(given) = lookup.value("connect_timeout") else {
         return Ok(Sourced::default(CONNECT_TIMEOUT));
     };
+
     match given.value.trim().parse::<i64>() {
         // libpq would wait forever here. We always use a timeout.
         Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
@@ -282,6 +291,7 @@ impl Inputs<'_> {
             }),
             STATEMENT_TIMEOUT,
         ));
+
         let lock_timeout = problems.keep(self.server_limit(
             "--lock-timeout",
             self.flags.lock_timeout,
@@ -289,6 +299,7 @@ impl Inputs<'_> {
             None,
             LOCK_TIMEOUT,
         ));
+
         let connect_timeout = problems.keep(self.connect_timeout());
         let timeout =
             problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
@@ -299,6 +310,7 @@ impl Inputs<'_> {
         let actor = problems.keep(self.actor());
         let reason = problems.keep(self.text("WHIZBANG_REASON"));
         let ticket = problems.keep(self.text("WHIZBANG_TICKET"));
+
         Some(Settings {
             target: target?,
             profile: profile.map(|found| found.name.clone()),
@@ -413,6 +425,7 @@ impl Inputs<'_> {
             }
             return Ok(Sourced::new(Scope::All, Origin::Flag("--all-schemas")));
         }
+
         let mut named = Vec::new();
         for schema in &flags.schemas {
             input::refuse_bad_name("schema", schema, &Origin::Flag("--schema"))?;
@@ -420,9 +433,11 @@ impl Inputs<'_> {
                 named.push(schema.clone());
             }
         }
+
         if named.len() > 1 {
             return Ok(Sourced::new(Scope::Named(named), Origin::Flag("--schema")));
         }
+
         let profile = self.selected.profile.as_ref();
         let one = named
             .pop()
@@ -443,6 +458,7 @@ impl Inputs<'_> {
         let Some(one) = one else {
             return Ok(Sourced::default(Scope::Only));
         };
+
         input::refuse_bad_name("schema", &one.value, &one.origin)?;
         Ok(one.map(Scope::one))
     }
@@ -497,6 +513,7 @@ impl Inputs<'_> {
         else {
             return Ok(None);
         };
+
         input::refuse_bad_name("text", text, &Origin::Variable(variable))?;
         Ok(Some(Sourced::new(
             text.to_owned(),

@@ -22,6 +22,7 @@ fn items<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>,
             "invalid duration ({cause}); use a value such as 180d"
         ))
     })?;
+
     if items < LEAST_RETENTION {
         return Err(serde::de::Error::custom(
             "must be at least a day, the minimum retention for saved rows",

@@ -89,6 +89,7 @@ impl SagaFile {
                 call: file.call()?,
             })
         };
+
         let mapping = match self.query {
             None => Definition::of_library(name),
             Some(query) => Definition {
@@ -103,6 +104,7 @@ impl SagaFile {
                 ..Definition::default()
             },
         };
+
         Definition {
             timeout: self.timeout,
             sla: self.sla,
@@ -126,6 +128,7 @@ impl CallFile {
             (None, Some(command)) => Callee::Command(command),
             (None, None) => return None,
         };
+
         Some(Call {
             what,
             timeout: self.timeout.unwrap_or(CALL_TIMEOUT),
@@ -142,6 +145,7 @@ impl CallFile {
                 .skip(1)
                 .any(|argument| argument.contains(place))
         };
+
         match (&self.sql, &self.command) {
             (Some(_), Some(_)) => {
                 return Some("has both sql and command; only one is allowed".to_owned());
@@ -166,9 +170,11 @@ impl CallFile {
                 }
             }
         }
+
         if !has(SAGA_ID) {
             return Some(format!("has a command without {SAGA_ID} in its arguments"));
         }
+
         match (changes, has(REPAIR_KEY)) {
             // Without the key, the receiver cannot tell a retry from a second repair.
             (true, false) => Some(format!(
@@ -194,10 +200,12 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
                 "a saga name can only contain letters, digits, `-`, `_` and `.`",
             ));
         }
+
         let DeValue::Table(keys) = saga.get_ref() else {
             faults.push(wrong_type(at, &path, saga.get_ref(), "a table"));
             continue;
         };
+
         let before = faults.len();
         for (key, value) in keys.iter() {
             let within = format!("{path}.{}", key.get_ref());
@@ -214,6 +222,7 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
                 (name, _) => key_problem::<SagaFile>(name, key, value, &path, faults),
             }
         }
+
         if faults.len() == before
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
@@ -238,6 +247,7 @@ fn call_problems(
         faults.push(wrong_type(at, path, call.get_ref(), "a table"));
         return;
     };
+
     let before = faults.len();
     key_problems::<CallFile>(keys, path, faults);
     if faults.len() == before
@@ -261,6 +271,7 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
         &file.dead_end,
     ];
     let has_mapping = file.messages.is_some() || states.iter().any(|states| !states.is_empty());
+
     if file
         .query
         .as_deref()
@@ -268,9 +279,11 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     {
         wrong.push("has no query".to_owned());
     }
+
     let contained = |states: &[String], others: &[String]| {
         states.iter().find(|state| others.contains(state)).cloned()
     };
+
     if let Some(state) = file
         .succeeded
         .iter()
@@ -280,6 +293,7 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
             "has the state `{state}` in succeeded, but not in terminal"
         ));
     }
+
     for (name, states) in [
         ("compensating", &file.compensating),
         ("compensation_failed", &file.compensation_failed),
@@ -291,11 +305,13 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
             ));
         }
     }
+
     if let Some(state) = contained(&file.compensating, &file.compensation_failed) {
         wrong.push(format!(
             "has the state `{state}` in both compensating and compensation_failed"
         ));
     }
+
     if file
         .steps
         .as_deref()
@@ -303,14 +319,17 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     {
         wrong.push("has a steps query that doesn't use $1 (the saga id)".to_owned());
     }
+
     if file.steps.is_none() && !file.expected_steps.is_empty() {
         wrong.push("has expected_steps, but no steps query".to_owned());
     }
+
     let unknown = |name: &&String| !profiles.contains(&name.as_str());
     if let Some(name) = file.profiles.iter().flatten().find(unknown) {
         wrong.push(format!(
             "refers to the profile `{name}`, which does not exist"
         ));
     }
+
     wrong
 }

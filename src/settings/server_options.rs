@@ -14,6 +14,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<S
     let Some(given) = lookup.value("options") else {
         return Ok(None);
     };
+
     // sqlx always adds PGOPTIONS, so the URL's options cannot replace them as they do in libpq.
     if env
         .var("PGOPTIONS")
@@ -25,6 +26,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<S
         ))
         .hint("unset PGOPTIONS, or remove the options from the URL"));
     }
+
     let options = parse(&given.value).ok_or_else(|| invalid_options(&given.origin))?;
     Ok(Some(Sourced::new(options, given.origin)))
 }
@@ -48,13 +50,16 @@ fn parse(text: &str) -> Option<ServerOptions> {
         let (name, value) = setting.split_once('=')?;
         let name = name.replace('-', "_");
         let valid = |character: char| character.is_ascii_alphanumeric() || "_.".contains(character);
+
         // sqlx escapes only spaces. The server would split the value at any other white space.
         let splits = |character: char| character.is_ascii_whitespace() && character != ' ';
         if name.is_empty() || !name.chars().all(valid) || value.contains(splits) {
             return None;
         }
+
         options.push((name, value.to_owned()));
     }
+
     Some(options)
 }
 
@@ -70,6 +75,7 @@ fn words(text: &str) -> Vec<String> {
             other => word.get_or_insert_default().push(other),
         }
     }
+
     words.extend(word);
     words
 }

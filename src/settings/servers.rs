@@ -77,6 +77,7 @@ impl WantedServer {
         let Some(given) = lookup.value("target_session_attrs") else {
             return Ok(Sourced::default(Self::Any));
         };
+
         match Self::ALL
             .into_iter()
             .find(|wanted| wanted.name() == given.value)
@@ -105,6 +106,7 @@ pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
     let Some(given) = lookup.value("load_balance_hosts") else {
         return Ok(Sourced::default(false));
     };
+
     match given.value.as_str() {
         "random" => Ok(Sourced::new(true, given.origin)),
         "disable" => Ok(Sourced::new(false, given.origin)),
@@ -120,6 +122,7 @@ pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
     let addresses = lookup.value("hostaddr");
     let hosts = lookup.value("host").or_else(|| addresses.clone());
+
     // Addresses that only repeat the hosts add nothing.
     let addresses = addresses
         .filter(|addresses| {
@@ -128,6 +131,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
                 .is_some_and(|hosts| hosts.value != addresses.value)
         })
         .map(|addresses| addresses.map(|addresses| list(&addresses)));
+
     let hosts = hosts.map_or_else(
         || Sourced::default(vec![String::new()]),
         |hosts| hosts.map(|hosts| list(&hosts)),
@@ -146,6 +150,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
         ))
         .hint("specify one address for each host"));
     }
+
     if ports.value.len() != 1 && ports.value.len() != count {
         return Err(Error::config(format!(
             "host from {} and port from {} have different lengths ({count} and {})",
@@ -155,6 +160,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
         ))
         .hint("specify one port for all hosts, or one for each"));
     }
+
     let Sourced {
         value: names,
         origin,
@@ -166,6 +172,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
             .or(ports.value.first())
             .copied()
             .unwrap_or(DEFAULT_PORT);
+
         let address = addresses
             .as_ref()
             .map(|addresses| address(at, addresses))
@@ -176,6 +183,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
         } else {
             host(Sourced::new(name, origin.clone()), address.as_ref())?
         };
+
         Ok(Server {
             host,
             address,
@@ -183,6 +191,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
             password: None,
         })
     };
+
     names.into_iter().enumerate().map(server).collect()
 }
 
@@ -196,6 +205,7 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
     let Some(given) = lookup.value("port") else {
         return Ok(Sourced::default(vec![DEFAULT_PORT]));
     };
+
     let port = |text: &String| {
         if text.is_empty() {
             Some(DEFAULT_PORT)
@@ -203,6 +213,7 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
             text.parse().ok().filter(|port| *port > 0)
         }
     };
+
     match list(&given.value).iter().map(port).collect() {
         Some(ports) => Ok(Sourced::new(ports, given.origin)),
         // Never show the value: it may be part of a password that was not URL-encoded.
@@ -221,6 +232,7 @@ fn address(at: usize, addresses: &Sourced<Vec<String>>) -> Result<Option<Sourced
     let Some(text) = addresses.value.get(at).filter(|text| !text.is_empty()) else {
         return Ok(None);
     };
+
     match text.parse() {
         Ok(address) => Ok(Some(Sourced::new(address, addresses.origin.clone()))),
         Err(_) => Err(Error::config(format!(
@@ -239,6 +251,7 @@ fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sou
         ))
         .hint("use a socket directory or a host name"));
     }
+
     refuse_unprintable("host", &given)?;
     Ok(match address {
         // As in libpq, an address overrides a socket.

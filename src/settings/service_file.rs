@@ -31,6 +31,7 @@ pub(super) fn read(
             Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => continue,
             Err(cause) => return Err(Error::config(format!("cannot read {shown}")).because(cause)),
         };
+
         if let Some(found) = section(&text, &service.value, &shown)? {
             let origin = Origin::Service {
                 name: service.value.clone(),
@@ -39,6 +40,7 @@ pub(super) fn read(
             return Ok(Sourced::new(found, origin));
         }
     }
+
     let looked: Vec<_> = files.iter().map(|path| env.display(path)).collect();
     Err(Error::config(format!(
         "unknown service `{}` (from {})",
@@ -61,6 +63,7 @@ fn files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
         Some(folder) => vec![env.absolute(folder)],
         None => SYSTEM_FOLDERS.map(PathBuf::from).to_vec(),
     };
+
     own.into_iter()
         .chain(
             system
@@ -90,6 +93,7 @@ fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionStrin
         .lines()
         .enumerate()
         .map(|(at, line)| (at + 1, line.trim()));
+
     if !lines.by_ref().any(|(_, line)| {
         line.strip_prefix('[')
             .and_then(|line| line.strip_suffix(']'))
@@ -97,26 +101,32 @@ fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionStrin
     }) {
         return Ok(None);
     }
+
     let mut found = Vec::new();
     for (number, line) in lines.take_while(|(_, line)| !line.starts_with('[')) {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
+
         let wrong = |what: &str| Error::config(format!("{shown}, line {number}: {what}"));
         let Some((key, value)) = line.split_once('=') else {
             return Err(wrong("expected `key=value`")
                 .hint("write parameters as `host=db.example`; LDAP lookups are not supported"));
         };
+
         if key == "service" || key == "servicefile" {
             return Err(
                 wrong("a service cannot refer to another service").hint("copy its parameters here")
             );
         }
+
         if parameters::find(key).is_none() {
             return Err(wrong("unknown libpq parameter").hint("don't put spaces around the `=`"));
         }
+
         found.push((key.to_owned(), value.to_owned()));
     }
+
     // If a key is repeated, libpq uses the first value.
     found.reverse();
     Ok(Some(ConnectionString::of_lines(found)))

@@ -118,6 +118,7 @@ impl ConnectTarget {
             port,
             ..
         } = &self.server;
+
         let address = address
             .as_ref()
             .map_or_else(|| "-".to_owned(), |address| address.value.to_string());
@@ -130,6 +131,7 @@ impl ConnectTarget {
         let Some((address, name)) = place.split_once(' ') else {
             return self;
         };
+
         let address: Option<IpAddr> = address.parse().ok();
         let is_there = |server: &&Server| {
             format!("{}:{}", server.host.value, server.port.value) == name
@@ -141,6 +143,7 @@ impl ConnectTarget {
         let Some(server) = self.servers().find(is_there) else {
             return self;
         };
+
         match (self.on(server), address) {
             (target, Some(address)) if target.server.address.is_none() => target.at(address),
             (target, _) => target,
@@ -160,6 +163,7 @@ impl ConnectTarget {
         {
             return SslMode::Disable;
         }
+
         match self.sslmode.value {
             SslMode::Allow => SslMode::Prefer,
             SslMode::Require if self.root_certificates.is_some() => SslMode::VerifyFull,
@@ -190,6 +194,7 @@ impl ConnectTarget {
                 None => from.push((origin, vec![name])),
             }
         }
+
         let parts = from
             .iter()
             .map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
@@ -230,6 +235,7 @@ impl fmt::Display for ConnectTarget {
             servers.join(","),
             self.database.value
         )?;
+
         // Resolved addresses add nothing to the host name.
         let given = |server: &Server| {
             let address = server.address.as_ref()?;
@@ -279,9 +285,11 @@ pub(super) fn resolve(
     let tls = tls?;
     let mut notes = tls.notes;
     notes.extend(servers.iter().filter_map(mixed_origins_note));
+
     let given = lookup
         .value("password")
         .map(|password| password.map(Secret::new));
+
     for server in &mut servers {
         let login = passfile::Login {
             host: &server.host.value,
@@ -289,10 +297,12 @@ pub(super) fn resolve(
             database: &database.value,
             user: &user.value,
         };
+
         server.password = given
             .clone()
             .or_else(|| passfile::find(lookup, env, &login, &mut notes));
     }
+
     notes.dedup();
     let mut servers = servers.into_iter();
     let target = ConnectTarget {
@@ -314,6 +324,7 @@ pub(super) fn resolve(
         password_command: None,
         notes,
     };
+
     Some(match env.var(PARENT_SERVER) {
         Some(place) => target.restricted_to(place),
         None => target,
@@ -329,6 +340,7 @@ fn schemas(search_path: &str) -> Vec<String> {
         Some(quoted) => quoted.replace("\"\"", "\""),
         None => part.to_lowercase(),
     };
+
     search_path.split(',').map(str::trim).map(name).collect()
 }
 
@@ -342,6 +354,7 @@ fn mixed_origins_note(server: &Server) -> Option<String> {
     let host = &server.host;
     let at = address.value;
     let origin = &address.origin;
+
     Some(format!(
         "host {} from {} uses address {at} from {origin}",
         host.value, host.origin
@@ -358,6 +371,7 @@ fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
             .hint("specify the user in the URL or in PGUSER")
     })?;
     refuse_unprintable("user", &user)?;
+
     if user.value.chars().any(breaks_login) {
         return Err(Error::config(format!(
             "the user from {} contains characters that are not supported for login",
@@ -365,6 +379,7 @@ fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
         ))
         .hint("use a role with a plain name"));
     }
+
     Ok(user)
 }
 
@@ -382,6 +397,7 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
     let database = lookup
         .value("dbname")
         .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));
+
     // psql takes a whole connection string in place of the name; that could hold a password.
     if database.value.contains("://") || database.value.contains('=') {
         return Err(Error::config(format!(
@@ -390,6 +406,7 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
         ))
         .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
     }
+
     refuse_unprintable("database", &database)?;
     Ok(database)
 }

@@ -124,6 +124,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
             notes: Vec::new(),
         });
     }
+
     let verifies = matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull);
     let roots = match explicit_roots {
         Some(roots) if wants_system => Some(Sourced::new(RootCertificates::System, roots.origin)),
@@ -141,6 +142,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
                 (verifies && of_driver).then(|| Sourced::new(RootCertificates::System, origin))
             }),
     };
+
     if let Some(Sourced {
         value: RootCertificates::File(path),
         origin,
@@ -154,6 +156,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
             origin,
         ))?;
     }
+
     if roots.is_none() && verifies {
         // Fail as libpq does. sqlx would silently fall back to the system's authorities.
         problems.push(
@@ -168,6 +171,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         );
         return None;
     }
+
     let (client_certificate, client_key) = problems.keep(client_pair(lookup, env))?;
     let notes = notes(mode.value, roots.as_ref(), env);
     Some(Tls {
@@ -192,6 +196,7 @@ fn mode(
             false => Sourced::default(SslMode::Prefer),
         });
     };
+
     let mode = problems.keep(SslMode::parse(&given))?;
     if wants_system && mode != SslMode::VerifyFull {
         problems.push(
@@ -203,6 +208,7 @@ fn mode(
         );
         return None;
     }
+
     Some(Sourced::new(mode, given.origin))
 }
 
@@ -224,18 +230,21 @@ fn client_pair(lookup: &Lookup<'_>, env: &Env) -> Result<ClientPair> {
         (Some(only), None) => return Err(half_pair("sslcert", "sslkey", &only.origin)),
         (None, Some(only)) => return Err(half_pair("sslkey", "sslcert", &only.origin)),
     };
+
     refuse_other_than(
         "certificate",
         "-----BEGIN CERTIFICATE-----",
         &certificate.value,
         &certificate.origin,
     )?;
+
     refuse_other_than(
         "private key without a passphrase",
         "PRIVATE KEY-----",
         &key.value,
         &key.origin,
     )?;
+
     refuse_open_key(&key)?;
     Ok((Some(certificate), Some(key)))
 }
@@ -259,6 +268,7 @@ fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Re
     if text.contains(mark) && !text.contains("ENCRYPTED") {
         return Ok(());
     }
+
     Err(Error::config(format!(
         "the file {} from {origin} contains no {what} in PEM format",
         path.display()
@@ -270,13 +280,16 @@ fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Re
 #[cfg(unix)]
 fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
     use std::os::unix::fs::MetadataExt;
+
     let Ok(metadata) = std::fs::metadata(&key.value) else {
         return Ok(());
     };
+
     let forbidden = if metadata.uid() == 0 { 0o037 } else { 0o077 };
     if metadata.mode() & forbidden == 0 {
         return Ok(());
     }
+
     let path = key.value.display();
     Err(Error::config(format!(
         "the private key {path} from {} is accessible to other users",
@@ -322,6 +335,7 @@ fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) ->
     else {
         return notes;
     };
+
     notes.push(match mode {
         SslMode::VerifyFull => "the system's certificate authorities are trusted in addition to \
                                 sslrootcert"
@@ -331,9 +345,11 @@ fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) ->
              system's certificate authorities are trusted in addition to sslrootcert"
         ),
     });
+
     if env.home().is_some_and(has_revocations) {
         notes.push("the revocation list ~/.postgresql/root.crl is not checked".to_owned());
     }
+
     notes
 }
 

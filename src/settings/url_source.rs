@@ -39,6 +39,7 @@ impl UrlSource {
             }
             Self::File { file, key } => (file, key),
         };
+
         let path = match (file.strip_prefix("~"), env.home()) {
             (Ok(rest), Some(home)) => home.join(rest),
             _ => env.absolute(file),
@@ -50,10 +51,12 @@ impl UrlSource {
         let Some(key) = key else {
             return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
         };
+
         let found = json_settings(&path)
             .map_err(unreadable)?
             .into_iter()
             .find(|(name, _)| name.eq_ignore_ascii_case(key));
+
         found
             .map(|(_, value)| value)
             .ok_or_else(|| missing(format!("{key}, which is not in {shown}")))
@@ -71,6 +74,7 @@ pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String
     .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
     let mut pending = Vec::from_iter(root.map(|root| (String::new(), root)));
     let mut found = Vec::new();
+
     while let Some((path, value)) = pending.pop() {
         match value {
             JsonValue::String(text) => found.push((path, text.into_owned())),
@@ -85,6 +89,7 @@ pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String
             _ => {}
         }
     }
+
     found.sort();
     Ok(found)
 }

@@ -80,6 +80,7 @@ pub(super) fn problems(webhooks: &DeTable<'_>, faults: &mut Vec<Fault>) {
             faults.push(wrong_type(at, &path, webhook.get_ref(), "a table"));
             continue;
         };
+
         key_problems::<WebhookFile>(keys, &path, faults);
         exactly_one_of(&["url", "url_command"], keys, &path, faults);
         if keys.get("format").is_none() {

@@ -70,6 +70,7 @@ impl Console {
             stderr_is_terminal: false,
             stderr_columns: None,
         };
+
         Self {
             transcript: Some(Transcript::default()),
             ..Self::new(streams, layout, false, false)
@@ -132,6 +133,7 @@ impl Console {
             &mut self.stdout
         };
         let writer = Writer::new(out, shown, layout);
+
         Ok(match &mut self.transcript {
             Some(transcript) => writer.recording(&mut transcript.report),
             None => writer,
@@ -169,6 +171,7 @@ impl Console {
         } else {
             Remark::Note
         };
+
         self.remark(
             remark,
             &format!("more groups not shown: {count}; raise --limit to see them"),
@@ -228,6 +231,7 @@ impl Console {
         if std::mem::replace(&mut self.last_warning, warning).is_some_and(|last| last == text) {
             return;
         }
+
         if let Some(transcript) = &mut self.transcript {
             transcript.remarks.push((remark, text.to_owned()));
         } else if remark == Remark::Warning {
@@ -263,12 +267,14 @@ impl Console {
             "error: ",
             &error.with_causes(),
         );
+
         let report = (error.status() == ExitStatus::Bug).then(|| {
             format!(
                 "report this bug, and include the command line and the output of {}",
                 command!("doctor")
             )
         });
+
         for hint in error.hints().iter().chain(&report) {
             self.line(AnsiColor::Cyan.on_default(), "  hint: ", hint);
         }
@@ -290,6 +296,7 @@ impl Console {
         } else {
             Style::new()
         };
+
         self.write_line(&format!("{style}{label}{style:#}{begin}{lines}"));
     }
 

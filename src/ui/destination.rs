@@ -25,19 +25,23 @@ impl Destination {
         if !force && path.symlink_metadata().is_ok() {
             return Err(taken(path));
         }
+
         let path = &regular_file(path)?;
         let mut name = path.file_name().unwrap_or_default().to_owned();
         name.push(format!(".{}.partial", std::process::id()));
+
         let temporary = path.with_file_name(name);
         let mut options = OpenOptions::new();
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+
         let file = options
             .open(&temporary)
             .map_err(|error| failure(path, error))?;
         let path = path.to_owned();
         let file = BufWriter::new(file);
+
         Ok(Self {
             path,
             temporary,
@@ -74,9 +78,11 @@ impl Destination {
             .flush()
             .and_then(|()| self.file.get_ref().sync_all())
             .map_err(fail)?;
+
         if self.force {
             fs::rename(&self.temporary, &self.path).map_err(fail)?;
             self.kept = true;
+
             // Syncing the folder makes the rename durable. If that fails, the file is still
             // written.
             let folder = self
@@ -87,6 +93,7 @@ impl Destination {
                 File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
             return Ok(());
         }
+
         // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
         match fs::hard_link(&self.temporary, &self.path) {
             Ok(()) => Ok(()),
@@ -129,6 +136,7 @@ fn regular_file(path: &Path) -> Result<PathBuf> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(failure(path, error)),
     }
+
     match path.read_link() {
         Ok(target) => regular_file(&path.parent().unwrap_or(path).join(target)),
         Err(_) => Ok(path.to_owned()),

@@ -28,10 +28,12 @@ impl Draft {
             )
             .because(error)
         };
+
         DirBuilder::new()
             .mode(0o700)
             .create(&folder)
             .map_err(failed)?;
+
         let draft = Self {
             folder,
             keep: false,
@@ -58,12 +60,14 @@ impl Draft {
             .map_err(|error| {
                 Error::new(ExitStatus::Failed, "cannot start a shell").because(error)
             })?;
+
         if !ended.success() {
             return Err(Error::new(
                 ExitStatus::Declined,
                 format!("the editor `{editor}` failed ({ended}); nothing was changed"),
             ));
         }
+
         fs::read_to_string(self.path()).map_err(|error| {
             Error::new(
                 ExitStatus::Failed,

@@ -22,6 +22,7 @@ impl Progress {
         let bar = ProgressBar::with_draw_target(total, ProgressDrawTarget::hidden());
         bar.set_style(style(total.is_some()));
         bar.set_prefix(what.to_owned());
+
         let shown = bar.clone();
         let begins = is_shown.then(|| {
             tokio::spawn(async move {
@@ -66,6 +67,7 @@ fn style(has_total: bool) -> ProgressStyle {
     };
     let style =
         ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+
     style.with_key("pace", pace)
 }
 
@@ -74,10 +76,12 @@ fn pace(state: &ProgressState, text: &mut dyn Write) {
     if state.pos() == 0 {
         return;
     }
+
     let left = state
         .len()
         .map(|_| format!(", {} left", HumanDuration(state.eta())))
         .unwrap_or_default();
+
     // A failure to draw progress is not worth reporting.
     let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
 }

@@ -42,6 +42,7 @@ pub fn choose(question: &str, items: &[String]) -> Result<usize> {
         .items(items)
         .default(0)
         .interact_opt();
+
     // The menu hides the cursor, and doesn't restore it after Ctrl-C.
     let _ = Term::stderr().show_cursor();
     chosen.map_err(unanswered)?.ok_or_else(declined)
@@ -53,6 +54,7 @@ fn last_line(question: &str) -> dialoguer::Result<String> {
     if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
         tcflush(std::io::stdin(), FlushArg::TCIFLUSH).map_err(std::io::Error::from)?;
     }
+
     let terminal = Term::stderr();
     let room = usize::from(terminal.size().1).saturating_sub(ANSWER);
     let mut lines = wrap(question, room);
@@ -83,6 +85,7 @@ pub fn ask(question: &str, default: Option<&str>) -> Result<String> {
         Some(default) => input.default(default.to_owned()),
         None => input,
     };
+
     input.interact_text().map_err(unanswered)
 }
 
@@ -99,9 +102,11 @@ pub fn wait_for_enter(question: &str) -> Result<bool> {
                 _ => {}
             }
         };
+
         terminal.clear_line()?;
         Ok(continues)
     };
+
     answer().map_err(|error| unanswered(dialoguer::Error::IO(error)))
 }
 

@@ -34,23 +34,27 @@ impl Screen {
         let keyboard = Keyboard::open()?;
         let previous_hook: Arc<Hook> = Arc::new(std::panic::take_hook());
         let report_panic = Arc::clone(&previous_hook);
+
         // Leave the alternate screen first, or the panic message would vanish with it.
         std::panic::set_hook(Box::new(move |info| {
             leave();
             report_panic(info);
         }));
+
         let screen = Self {
             terminal,
             keyboard,
             colour,
             previous_hook,
         };
+
         execute!(
             io::stdout(),
             EnterAlternateScreen,
             terminal::Clear(terminal::ClearType::All)
         )
         .map_err(failure)?;
+
         Ok(screen)
     }
 
@@ -73,6 +77,7 @@ impl Screen {
                     .for_each(|cell| cell.fg = Color::Reset);
             }
         });
+
         drawn
             .and_then(|_| execute!(io::stdout(), EndSynchronizedUpdate))
             .map_err(failure)
@@ -90,10 +95,12 @@ impl Screen {
         write!(io::stdout(), "{}", prompt.replace('\n', "\r\n"))
             .and_then(|()| io::stdout().flush())
             .map_err(failure)?;
+
         while !keyboard.key().await?.is_some_and(|key| match key.code {
             KeyCode::Char('c') => key.modifiers.contains(KeyModifiers::CONTROL),
             code => matches!(code, KeyCode::Enter | KeyCode::Esc | KeyCode::Char('q')),
         }) {}
+
         execute!(
             io::stdout(),
             cursor::MoveToColumn(0),

@@ -44,6 +44,7 @@ impl<W: Write> Write for Visible<W> {
         if !self.on_terminal {
             return self.out.write(bytes);
         }
+
         self.line.extend_from_slice(bytes);
         if let Some(newline) = self.line.iter().rposition(|byte| *byte == b'\n') {
             let begun = self.line.split_off(newline + 1);

@@ -123,6 +123,7 @@ impl Column {
         if let Some(label) = self.label {
             return label.to_owned();
         }
+
         let word = |word| match word {
             "id" | "pid" | "url" | "os" | "sql" => str::to_uppercase(word),
             "ids" => "IDs".to_owned(),
@@ -130,6 +131,7 @@ impl Column {
         };
         let words = self.key.split('_').map(word).collect::<Vec<_>>().join(" ");
         let (first, rest) = words.split_at(1);
+
         first.to_uppercase() + rest
     }
 

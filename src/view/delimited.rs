@@ -28,6 +28,7 @@ pub fn record(
             harmless(cell)
         }
     };
+
     line(out, visible.iter().map(|&index| field(&cells[index])))
 }
 
@@ -38,6 +39,7 @@ fn harmless(cell: &Cell) -> String {
     let begins = text
         .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
         .starts_with(['=', '+', '-', '@']);
+
     // `-infinity` and negative numbers are not formulas.
     if !begins || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
         return text;

@@ -106,6 +106,7 @@ impl Exposition {
             .iter()
             .map(|line| format!("# {}\n", escaped(line, false)))
             .collect();
+
         for (family, samples) in self.families.iter().zip(&self.samples) {
             if !samples.is_empty() {
                 let behaviour = match family.behaviour {
@@ -114,6 +115,7 @@ impl Exposition {
                 };
                 let name = family.name;
                 let help = escaped(family.help, false);
+
                 let _ = write!(
                     text,
                     "# HELP {name} {help}\n# TYPE {name} {behaviour}\n{samples}"

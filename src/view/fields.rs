@@ -19,6 +19,7 @@ pub fn markdown(kinds: &[Outline]) -> String {
             kind.id,
             ids_of(kind)
         );
+
         text.push_str("\n| field | meaning |\n|---|---|\n");
         fields(&mut text, "", &kind.columns);
         if !kind.summary.is_empty() {

@@ -53,6 +53,7 @@ pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
             requests[at].least == requests[at].width,
         )
     });
+
     let mut widths = vec![None; requests.len()];
     let mut room = terminal + GAP;
     for at in order {
@@ -62,16 +63,19 @@ pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
             widths[at] = Some(width);
         }
     }
+
     while total(widths.iter().flatten().copied()) > terminal {
         let long = widths
             .iter_mut()
             .zip(requests)
             .filter(|(width, request)| **width > Some(request.least));
+
         match long.max_by_key(|(width, _)| **width) {
             Some((width, _)) => *width = width.map(|width| width - 1),
             None => break,
         }
     }
+
     widths
 }
 
@@ -82,6 +86,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
     if width < NARROWEST || text.width() <= width {
         return vec![text.to_owned()];
     }
+
     let (text, command) = text
         .match_indices(": ")
         .map(|(colon, _)| (&text[..=colon], text[colon + 1..].trim_start()))
@@ -90,6 +95,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
                 .is_some_and(|(first, _)| NAMES.contains(&first))
         })
         .map_or((text, None), |(label, command)| (label, Some(command)));
+
     let mut lines: Vec<String> = Vec::new();
     for word in words(text).into_iter().chain(command.map(str::to_owned)) {
         match lines
@@ -100,6 +106,7 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
             None => lines.push(word),
         }
     }
+
     lines
 }
 
@@ -112,6 +119,7 @@ fn words(text: &str) -> Vec<String> {
             Some(code) => !code.contains('`'),
             None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
         };
+
         match words.last_mut().filter(continues) {
             Some(word) => *word = format!("{word} {next}"),
             None => words.push(next.to_owned()),
@@ -151,6 +159,7 @@ mod tests {
     #[test]
     fn space_goes_by_priority_then_to_sentences_then_left_to_right() {
         use Need::{Always, Least, Less, Most};
+
         let requests = [
             request(10, 10, Least),
             request(36, 36, Always),
@@ -200,6 +209,7 @@ mod tests {
             wrap(&format!("take back: {command}"), 40),
             ["take back:", command]
         );
+
         let command = command.replace("whizbang", "whizbang-ops");
         assert_eq!(
             wrap(&format!("take back: {command}"), 40),

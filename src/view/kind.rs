@@ -67,6 +67,7 @@ impl<R> Kind<R> {
             shape,
             summary,
         } = *self;
+
         Outline {
             name,
             version,

@@ -74,6 +74,7 @@ impl Layout {
             _ => visible.contains(&index),
         };
         let used = outline.columns.iter().enumerate().map(is_used).collect();
+
         Ok(Shown {
             outline,
             visible,
@@ -90,10 +91,12 @@ impl Layout {
                         _ => !column.drawn,
                     }
             };
+
             return Ok((0..kind.columns.len())
                 .filter(|&index| shown(&kind.columns[index]))
                 .collect());
         };
+
         keys.iter()
             .map(|key| {
                 kind.position(key).ok_or_else(|| {

@@ -13,6 +13,7 @@ use crate::domain::tools::text::{escape_lines, escape_terminal};
 pub fn text(line: &str) -> String {
     let line = escape_terminal(line);
     let parts: Vec<&str> = line.split('`').collect();
+
     // `word` makes code spans too, which could merge with a neighbouring one.
     let is_marked = parts.len() % 2 == 1 && !parts.iter().step_by(2).any(|part| is_live(part));
     let parts = if is_marked { parts } else { vec![&*line] };
@@ -38,6 +39,7 @@ fn word(word: &str) -> String {
         let bare = word.trim_end();
         return format!("{}{}", code(bare), &word[bare.len()..]);
     }
+
     let letters: Vec<char> = word.chars().collect();
     let is_letter = |at: Option<usize>| {
         at.and_then(|at| letters.get(at))
@@ -51,6 +53,7 @@ fn word(word: &str) -> String {
         };
         escaped.extend(is_markup.then_some('\\').into_iter().chain([*letter]));
     }
+
     escaped
 }
 
@@ -101,6 +104,7 @@ pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<St
                 .join(" | ")
         )
     };
+
     let names = headings
         .iter()
         .map(|heading| heading.as_ref().trim_end_matches(':').to_owned());
@@ -112,6 +116,7 @@ pub fn table(headings: &[impl AsRef<str>], rows: impl IntoIterator<Item = Vec<St
         }
         .to_owned()
     });
+
     [names.collect(), rules.collect()]
         .into_iter()
         .chain(rows)
@@ -131,6 +136,7 @@ pub(super) fn report(
         width: None,
         ..layout.clone()
     };
+
     match kind.shape {
         _ if rows.is_empty() => format!("{}\n", nothing(kind)),
         Shape::List | Shape::Advice => list(&kind.columns, visible, rows, layout),
@@ -143,6 +149,7 @@ pub(super) fn report(
                     layout,
                 )
             });
+
             records.collect::<Vec<_>>().join("\n---\n\n")
         }
     }
@@ -160,12 +167,14 @@ fn list(columns: &[Column], visible: &[usize], rows: &[Vec<Cell>], layout: &Layo
             if columns[index].right { ":" } else { "" }
         )
     };
+
     let cells = |row: &Vec<Cell>| {
         visible
             .iter()
             .map(|&index| value(&row[index], &short(&columns[index], &row[index], layout)))
             .collect()
     };
+
     table(
         &visible.iter().map(heading).collect::<Vec<_>>(),
         rows.iter().map(cells),
@@ -188,6 +197,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
         .filter(|&index| !is_nothing(&row[index]))
         .collect();
     visible.sort_by_key(|&index| !columns[index].lead);
+
     let mut headline = String::new();
     let mut facts = String::new();
     let mut sections = String::new();
@@ -204,6 +214,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
                     columns: None,
                     ..layout.clone()
                 };
+
                 sections += &format!("\n**{label}**\n\n{}", list(columns, &nested, rows, layout));
             }
             Cell::Json(json) => {
@@ -224,6 +235,7 @@ fn record(columns: &[Column], visible: &[usize], row: &[Cell], layout: &Layout) 
             }
         }
     }
+
     headline + &facts + &sections
 }
 

@@ -75,15 +75,18 @@ impl Recorded {
         let pages = || parts.iter().filter_map(|(_, part)| part.page.as_ref());
         let limit = pages().map(|page| page.limit).min();
         let a_part_has_more = pages().any(|page| page.next.is_some());
+
         for (profile, part) in parts.into_iter().filter(|(_, part)| !part.is_empty()) {
             let labelled = |row: Vec<Cell>| [Cell::text(&profile)].into_iter().chain(row).collect();
             merged.rows.extend(part.rows.into_iter().map(labelled));
             merged.places.extend(part.places);
             merged.compare = part.compare;
         }
+
         if let Some(limit) = limit {
             merged.keep_first(limit, a_part_has_more);
         }
+
         merged
     }
 
@@ -93,6 +96,7 @@ impl Recorded {
             self.rows.len(),
             "each row of a page has a place"
         );
+
         let mut placed: Vec<_> = self.places.drain(..).zip(self.rows.drain(..)).collect();
         placed.sort_by(|(one, _), (other, _)| (self.compare)(one, other));
         let more = more || placed.len() as u64 > limit;
@@ -100,6 +104,7 @@ impl Recorded {
             .into_iter()
             .take(usize::try_from(limit).unwrap_or(usize::MAX))
             .unzip();
+
         let next = self.places.last().filter(|_| more).map(Cursor::to_string);
         self.page = Some(Page {
             limit,
@@ -118,6 +123,7 @@ impl Recorded {
         );
         self.write(writer)
             .map_err(|error| Error::bug("a report could not be formatted").because(error))?;
+
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
 

@@ -12,6 +12,7 @@ pub fn sparkline(counts: &[i64]) -> String {
         .max(1)
         .unsigned_abs();
     let height = |count: &i64| (count.unsigned_abs() * (BARS.len() as u64 - 1)).div_ceil(most);
+
     counts
         .iter()
         .filter_map(|count| BARS.get(usize::try_from(height(count)).ok()?))

@@ -41,6 +41,7 @@ pub fn write(
                 if index > 0 {
                     writeln!(out)?;
                 }
+
                 record(
                     out,
                     &kind.columns,
@@ -73,6 +74,7 @@ pub(super) fn shown(
     let Shape::Report(brief) = kind.shape else {
         return visible.to_vec();
     };
+
     let deciding_column = kind.position(brief.by);
     let value = deciding_column.and_then(|index| match &row[index] {
         Cell::Text(text) => Some(text.as_str()),
@@ -82,6 +84,7 @@ pub(super) fn shown(
     if whole || !value.is_some_and(|value| brief.values.contains(&value)) {
         return visible.to_vec();
     }
+
     let named = |index: &usize| {
         kind.columns[*index].per_service
             || kind.columns[*index].key == Recorded::PROFILE.key
@@ -104,6 +107,7 @@ impl<'r> Lane<'r> {
             .iter()
             .map(|cell| short(column, cell, layout))
             .collect();
+
         Self {
             column,
             cells,
@@ -170,6 +174,7 @@ fn list(
     let (lanes_below, lanes) = lanes
         .into_iter()
         .partition(|lane| !fits && lane.can_move_below());
+
     draw(out, lanes, &Overflow::default(), &lanes_below, true, layout)
 }
 
@@ -186,6 +191,7 @@ fn advice(
         .iter()
         .rfind(|column| !column.wide)
         .map(|column| column.key);
+
     let lanes = lanes(
         columns,
         visible,
@@ -195,6 +201,7 @@ fn advice(
             ..layout.clone()
         },
     );
+
     let (lanes_below, mut lanes): (Vec<_>, Vec<_>) = lanes
         .into_iter()
         .partition(|lane| Some(lane.column.key) == last);
@@ -205,6 +212,7 @@ fn advice(
     } else {
         Overflow::of(&mut lanes, layout)
     };
+
     draw(out, lanes, &rest, &lanes_below, headed, layout)
 }
 
@@ -223,6 +231,7 @@ impl Overflow {
         let (Some(terminal), Some((last, before))) = (layout.width, lanes.split_last_mut()) else {
             return Self::default();
         };
+
         let widest = |lane: &Lane<'_>| {
             lane.texts
                 .iter()
@@ -236,6 +245,7 @@ impl Overflow {
             *text = lines.next().unwrap_or_default();
             lines.collect()
         });
+
         Self {
             from,
             lines: lines.collect(),
@@ -264,6 +274,7 @@ fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str>
     let Some(terminal) = layout.width else {
         return Vec::new();
     };
+
     let requests: Vec<WidthRequest> = lanes
         .iter()
         .map(|lane| lane.width_request(layout))
@@ -282,6 +293,7 @@ fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str>
         }
         width.is_some()
     });
+
     hidden
 }
 
@@ -299,20 +311,24 @@ fn draw(
     } else {
         Vec::new()
     };
+
     let rows = lanes
         .iter()
         .chain(lanes_below)
         .map(|lane| lane.cells.len())
         .max()
         .unwrap_or_default();
+
     let mut table = Table::new();
     table
         .load_style(TableStyle::new())
         .enforce_styling()
         .style_text_only();
+
     if headed {
         table.set_header(lanes.iter().map(|lane| lane.column.heading()));
     }
+
     for row in 0..rows {
         table.add_row(lanes.iter().map(|lane| {
             let text = lane.texts[row].clone();
@@ -322,23 +338,28 @@ fn draw(
             }
         }));
     }
+
     for (column, lane) in table.column_iter_mut().zip(&lanes) {
         column.set_padding((0, 2));
         if lane.column.right && headed {
             column.set_cell_alignment(CellAlignment::Right);
         }
     }
+
     let mut lines = table.lines();
     if headed && let Some(heading) = lines.next() {
         writeln!(out, "{}", heading.trim_end())?;
     }
+
     for row in 0..rows {
         if let Some(line) = lines.next() {
             writeln!(out, "{}", line.trim_end())?;
         }
+
         for line in rest.lines.get(row).into_iter().flatten() {
             writeln!(out, "{:1$}{line}", "", rest.from)?;
         }
+
         let room = layout
             .width
             .map_or(usize::MAX, |width| width.saturating_sub(BELOW + 2));
@@ -347,6 +368,7 @@ fn draw(
             true => vec![truncate_width(&lane.texts[row], room).into_owned()],
             false => sentences(lane.cells[row], &lane.texts[row]),
         });
+
         // Never wrap a command, so that it can be copied.
         let lines = texts_below.flat_map(|line| {
             if line.starts_with(program()) {
@@ -355,6 +377,7 @@ fn draw(
                 wrap(&line, room)
             }
         });
+
         for (index, line) in lines.enumerate() {
             writeln!(
                 out,
@@ -364,12 +387,14 @@ fn draw(
             )?;
         }
     }
+
     if !hidden.is_empty() {
         let note = format!("(use --wide to show {})", hidden.join(", "));
         for line in wrap(&note, layout.width.unwrap_or(usize::MAX)) {
             writeln!(out, "{line}")?;
         }
     }
+
     Ok(())
 }
 
@@ -419,6 +444,7 @@ fn record(
         .filter(|index| !is_rows(index) && !is_nothing(&row[**index]))
         .collect();
     scalars.sort_by_key(|&&index| !columns[index].lead);
+
     let width = scalars
         .iter()
         .map(|&&index| columns[index].label().len())
@@ -430,6 +456,7 @@ fn record(
             .map_or(usize::MAX, |terminal| terminal.saturating_sub(indent))
     };
     let room = room_after(width + 2);
+
     for &&index in &scalars {
         let key = &columns[index].label();
         match &row[index] {
@@ -456,6 +483,7 @@ fn record(
                 for line in text.lines().take(most) {
                     writeln!(out, "  {}", escape_terminal(line))?;
                 }
+
                 let more = text.lines().skip(most).count();
                 if more > 0 {
                     writeln!(out, "  … {more} more lines (use --wide)")?;
@@ -482,6 +510,7 @@ fn record(
             }
         }
     }
+
     for &index in visible.iter().filter(is_rows) {
         if let Cell::Rows(Rows {
             columns: nested,
@@ -494,6 +523,7 @@ fn record(
                 columns[index].label(),
                 if rows.is_empty() { ": none" } else { ":" }
             )?;
+
             if nested.len() == 1 {
                 // A heading would only repeat the line above.
                 for text in rows.iter().map(|row| one_line(&nested[0], &row[0], layout)) {
@@ -512,6 +542,7 @@ fn record(
             }
         }
     }
+
     Ok(())
 }
 
@@ -615,6 +646,7 @@ mod tests {
             several_services: false,
             now: Instant::from_unix_micros(0),
         };
+
         let mut out = Vec::new();
         write(&mut out, &changes(), &[0, 1, 2, 3, 4], rows, &layout).unwrap();
         String::from_utf8(out).unwrap()
@@ -672,6 +704,7 @@ mod tests {
         let coloured = written(&[row("failed", "no")], Some(80), true);
         let start = coloured.find('\u{1b}').unwrap();
         assert!(coloured[start..].contains("failed"), "{coloured:?}");
+
         let mut stripped = String::new();
         let mut escaped = false;
         for c in coloured.chars() {
@@ -682,6 +715,7 @@ mod tests {
                 _ => {}
             }
         }
+
         assert_eq!(stripped, plain);
     }
 }

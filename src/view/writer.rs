@@ -81,12 +81,14 @@ impl<'a> Writer<'a> {
             "cells of a {} row",
             self.shown.outline.name
         );
+
         let first = self.written == 0;
         self.written += 1;
         if let Some(recorded) = &mut self.recorded {
             recorded.rows.push(cells);
             return Ok(());
         }
+
         match self.layout.format {
             Format::Table | Format::Markdown => self.kept.push(cells),
             Format::Json => {
@@ -115,6 +117,7 @@ impl<'a> Writer<'a> {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -144,6 +147,7 @@ impl<'a> Writer<'a> {
             (recorded.page, recorded.summary) = (page.cloned(), summary.clone());
             return Ok(());
         }
+
         match self.layout.format {
             Format::Table | Format::Markdown
                 if self.written == 0
@@ -179,6 +183,7 @@ impl<'a> Writer<'a> {
                     &self.layout,
                 );
                 self.out.write_all(text.as_bytes())?;
+
                 if page.is_some_and(|page| page.next.is_some()) {
                     writeln!(
                         self.out,
@@ -186,6 +191,7 @@ impl<'a> Writer<'a> {
                         self.written
                     )?;
                 }
+
                 // The warning on standard error doesn't travel with the text.
                 if summary.contains_key("partial_view")
                     || summary
@@ -202,12 +208,14 @@ impl<'a> Writer<'a> {
                 if self.written == 0 {
                     self.json_head()?;
                 }
+
                 let page = page.map_or(
                     Value::Null,
                     |page| json!({"limit": page.limit, "count": page.count, "next": page.next}),
                 );
                 let close = if self.written == 0 { "]" } else { "\n  ]" };
                 let summary = Value::Object(summary.clone());
+
                 write!(
                     self.out,
                     "{close},\n  \"page\": {page},\n  \"summary\": {summary}\n}}\n"

@@ -17,6 +17,7 @@ async fn an_acknowledgement_is_recorded_only_after_a_yes() {
         "--reason",
         "r",
     ]);
+
     for (answer, recorded) in [("n", 0), ("y", 1)] {
         let mut terminal = ack.spawn_on_terminal();
         terminal.expect("[y/");

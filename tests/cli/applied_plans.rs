@@ -40,6 +40,7 @@ async fn plan_hold(db: &TestDatabase) -> String {
         "-o",
         "json",
     ];
+
     operation_id(&Whizbang::new(db).args(plan).run().expect_status(0))
 }
 
@@ -73,6 +74,7 @@ async fn a_plan_is_found_by_when_and_by_whom_it_was_applied() {
     assert_eq!(ids(&listed(&db, &["--since", &between])), json!([plan]));
     assert_eq!(ids(&listed(&db, &["--until", &between])), json!([park]));
     assert_eq!(ids(&listed(&db, &["--actor", "bob"])), json!([plan, park]));
+
     let by_planner = listed(&db, &["--actor", "ann"]).remove(0);
     assert_eq!(
         json!([by_planner["actor"], by_planner["applied_by"]]),
@@ -111,6 +113,7 @@ async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
         ids(&listed(&db, &["--state", "awaiting-approval"])),
         json!([plan])
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -125,6 +128,7 @@ async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
     owner(&["operation", "approve", &plan]).expect_status(0);
     let applied = run_as(&db, "ann", &["operation", "apply", &plan]).expect_status(0);
     assert_eq!(applied.json()["summary"]["done"], 2);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()

@@ -32,6 +32,7 @@ impl GuardedDatabase {
             db.insert(DeadLetter::outbox().message_type("Dual.Placed"))
                 .await;
         }
+
         let mut people = Vec::new();
         for _ in 0..2 {
             let (role, url) = db.create_role().await;
@@ -42,6 +43,7 @@ impl GuardedDatabase {
             }
             people.push((role, url));
         }
+
         let omar = people.remove(1);
         let maria = people.remove(0);
         Self { db, maria, omar }
@@ -70,6 +72,7 @@ impl GuardedDatabase {
             "{}",
             held.stderr
         );
+
         id
     }
 
@@ -85,6 +88,7 @@ impl GuardedDatabase {
         let ran = sqlx::raw_sql(sqlx::AssertSqlSafe(sql))
             .execute(&mut connection)
             .await;
+
         ran.map(drop).map_err(|error| {
             error
                 .as_database_error()
@@ -121,6 +125,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
         (guarded.held().await, guarded.state(&id).await.as_str()),
         (0, "awaiting-approval")
     );
+
     // The approver can see the items.
     let items = || {
         let shown = Whizbang::new(&guarded.db)
@@ -128,6 +133,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
             .args(["audit", "show", &id, "-o", "json"]);
         let items = shown.run().expect_status(0).json()["data"][0]["items"].clone();
         let item = |item: &Value| (item["dead_letter_id"].clone(), item["result"].clone());
+
         items
             .as_array()
             .unwrap()
@@ -143,11 +149,13 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
             .all(|(letter, result)| letter.is_string() && result == "pending"),
         "{planned:?}"
     );
+
     guarded.apply(&id).expect_status(5);
     guarded
         .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
         .expect_status(0);
     assert_eq!(guarded.held().await, 0);
+
     let done = guarded.apply(&id).expect_status(0).json();
     assert_eq!(
         (&done["summary"]["done"], guarded.held().await),
@@ -159,6 +167,7 @@ async fn a_guarded_change_waits_for_a_second_persons_approval() {
             .zip(&planned)
             .all(|(now, then)| now.0 == then.0 && now.1 == "done")
     );
+
     // The operation cannot be applied twice.
     guarded.apply(&id).expect_status(6);
     guarded
@@ -176,6 +185,7 @@ async fn a_small_change_needs_no_approval() {
             &["dlq", "hold", "--type", "Dual.*", "--yes"],
         )
         .expect_status(0);
+
     assert_eq!(guarded.held().await, 2);
 }
 
@@ -190,16 +200,19 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
         .args(policy)
         .run()
         .expect_status(0);
+
     for by_id in [false, true] {
         let mut ids = Vec::new();
         for _ in 0..if by_id { 3 } else { 0 } {
             ids.push(guarded.db.insert(DeadLetter::outbox()).await.to_string());
         }
+
         let which: Vec<&str> = if by_id {
             ids.iter().map(String::as_str).collect()
         } else {
             vec!["--type", "Dual.*"]
         };
+
         let words = [
             "replay",
             "--reserve",
@@ -207,6 +220,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
             "--allow-out-of-order",
             "--allow-lossy",
         ];
+
         let waits = guarded
             .run(&guarded.maria, &[&words[..], &which].concat())
             .expect_status(5);
@@ -215,13 +229,16 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
             .unwrap()
             .to_owned();
         assert_eq!(guarded.held().await, 0);
+
         guarded
             .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
             .expect_status(0);
+
         let done = guarded.apply(&id).expect_status(0);
         screens.add_text("stderr", &done.stderr);
         assert_eq!(done.json()["summary"]["done"], 3);
     }
+
     guarded.record_is_whole();
 }
 
@@ -234,6 +251,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         .run(&guarded.maria, &["operation", "approve", &id, "--yes"])
         .expect_status(9);
     screens.add(&refused);
+
     let decide = format!(
         "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved',
            '{{\"reason\": \"r\"}}')
@@ -243,16 +261,19 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
         guarded.sql(&guarded.maria, &decide).await,
         Err("WB003".to_owned())
     );
+
     // Nor as a member of the other one's role.
     guarded
         .db
         .execute(&format!("GRANT {} TO {}", guarded.omar.0, guarded.maria.0))
         .await;
+
     let as_omar = format!("SET ROLE {}; {decide}", guarded.omar.0);
     assert_eq!(
         guarded.sql(&guarded.maria, &as_omar).await,
         Err("WB003".to_owned())
     );
+
     guarded
         .db
         .execute(&format!(
@@ -260,6 +281,7 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
             guarded.omar.0, guarded.maria.0
         ))
         .await;
+
     assert_eq!(
         guarded
             .sql(&guarded.maria, &format!("SET ROLE {}", guarded.omar.0))
@@ -280,6 +302,7 @@ async fn no_operator_grant_bypasses_approval() {
             guarded.maria.0
         ))
         .await;
+
     let of = format!("WHERE operation_id = '{id}'");
     for (sql, code) in [
         (
@@ -376,7 +399,9 @@ async fn no_operator_grant_bypasses_approval() {
             "{sql}"
         );
     }
+
     assert_eq!(guarded.state(&id).await, "awaiting-approval");
+
     guarded.apply(&id).expect_status(5);
     assert_eq!(guarded.held().await, 0);
 }
@@ -407,6 +432,7 @@ async fn an_approval_runs_out_and_can_be_given_again() {
         .execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'")
         .await;
     guarded.apply(&id).expect_status(5);
+
     // Nor through psql, which sees the state from before.
     let done = format!(
         "UPDATE whizbang_operator.operations SET done = 3, pending = 0 WHERE operation_id = '{id}'"
@@ -415,11 +441,13 @@ async fn an_approval_runs_out_and_can_be_given_again() {
         guarded.sql(&guarded.maria, &done).await,
         Err("WB001".to_owned())
     );
+
     guarded
         .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
         .expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
+
     guarded.record_is_whole();
 }
 
@@ -435,9 +463,11 @@ async fn an_approval_covers_only_the_reviewed_plan() {
         guarded.sql(&guarded.omar, &decide).await,
         Err("WB002".to_owned())
     );
+
     guarded
         .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
         .expect_status(0);
+
     // Even with every trigger bypassed, the approval is for a different plan.
     guarded
         .db
@@ -447,6 +477,7 @@ async fn an_approval_covers_only_the_reviewed_plan() {
              WHERE plan_digest IS NOT NULL",
         )
         .await;
+
     guarded.apply(&id).expect_status(5);
     assert_eq!(guarded.held().await, 0);
 }
@@ -459,15 +490,18 @@ async fn rejection_ends_an_operation() {
         .run(&guarded.omar, &["operation", "reject", &id])
         .expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
+
     guarded.apply(&id).expect_status(6);
     guarded
         .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
         .expect_status(6);
+
     let skipped: i64 = guarded
         .db
         .scalar("SELECT count(*) FROM whizbang_operator.items WHERE code = 'rejected'")
         .await;
     assert_eq!((skipped, guarded.held().await), (3, 0));
+
     guarded.record_is_whole();
 }
 
@@ -479,23 +513,28 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
         guarded
             .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
             .expect_status(0);
+
         if !more.is_empty() {
             guarded
                 .db
                 .execute(&format!("UPDATE whizbang_operator.approvals SET {more}"))
                 .await;
         }
+
         let own = guarded
             .run(&guarded.maria, &["operation", "reject", &id])
             .expect_status(9);
         let cancel = format!("`whizbang operation cancel {id}");
         assert!(own.stderr.contains(&cancel), "{}", own.stderr);
+
         guarded
             .run(&guarded.omar, &["operation", "reject", &id])
             .expect_status(0);
         assert_eq!(guarded.state(&id).await, "cancelled");
+
         guarded.apply(&id).expect_status(6);
     }
+
     // An effect outside of the database cannot be called back.
     let id = guarded.hold();
     guarded
@@ -509,6 +548,7 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
         .run(&guarded.omar, &["operation", "reject", &id])
         .expect_status(6);
     assert_eq!(guarded.held().await, 0);
+
     guarded.record_is_whole();
 }
 
@@ -540,6 +580,7 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
         .expect_status(0);
     screens.add_text("stderr", &preview.stderr);
     assert_eq!(preview.json()["summary"]["pending"], 3);
+
     let waits = guarded
         .run(&guarded.maria, &[&args[..], &["--yes"]].concat())
         .expect_status(5);
@@ -554,11 +595,13 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
         ),
         ("awaiting-approval".into(), 0)
     );
+
     guarded
         .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
         .expect_status(0);
     guarded.apply(&id).expect_status(0);
     assert_eq!(guarded.held().await, 3);
+
     guarded.record_is_whole();
 }
 
@@ -570,6 +613,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
         .db
         .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
         .await;
+
     let letter: String = guarded
         .db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
@@ -594,6 +638,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     };
     let refused = edit(&[]).expect_status(5);
     screens.add(&refused);
+
     for said in ["whizbang policy show", "--break-glass"] {
         assert!(
             refused.stderr.contains(said),
@@ -601,6 +646,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
             refused.stderr
         );
     }
+
     assert_eq!(
         guarded
             .db
@@ -608,6 +654,7 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
             .await,
         0
     );
+
     edit(&["--break-glass"]).expect_status(0);
     assert_eq!(
         guarded
@@ -631,13 +678,16 @@ async fn a_skipped_approval_is_recorded_permanently() {
             )
             .await
     };
+
     guarded
         .run(
             &guarded.maria,
             &["operation", "apply", &id, "--yes", "--break-glass"],
         )
         .expect_status(0);
+
     assert_eq!((guarded.held().await, broken().await), (3, 1));
+
     for action in ["unhold", "hold"] {
         guarded
             .db
@@ -646,6 +696,7 @@ async fn a_skipped_approval_is_recorded_permanently() {
                  VALUES ('{action}', 1) ON CONFLICT DO NOTHING"
             ))
             .await;
+
         guarded
             .run(
                 &guarded.maria,
@@ -653,13 +704,17 @@ async fn a_skipped_approval_is_recorded_permanently() {
             )
             .expect_status(0);
     }
+
     assert_eq!((guarded.held().await, broken().await), (3, 3));
+
     let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
     assert_eq!(
         guarded.sql(&guarded.maria, unbreak).await,
         Err("42501".to_owned())
     );
+
     guarded.record_is_whole();
+
     // No glass is broken when no approval is needed.
     let one: String = guarded
         .db
@@ -684,6 +739,7 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
         line.stdout.lines().next().unwrap().to_owned()
     };
     screens.add_text("nothing waits", check(0));
+
     let id = guarded.hold();
     let waits = check(1);
     screens.add_text("one waits", &waits);
@@ -691,18 +747,21 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
         waits.contains(&format!(": whizbang operation show {id}")),
         "{waits}"
     );
+
     guarded
         .run(
             &guarded.maria,
             &["operation", "apply", &id, "--yes", "--break-glass"],
         )
         .expect_status(0);
+
     let broken = check(1);
     screens.add_text("broken glass", &broken);
     assert!(
         broken.contains(&format!("whizbang audit show {id}")),
         "{broken}"
     );
+
     guarded
         .db
         .execute(
@@ -711,6 +770,7 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
              SET glass_broken_at = glass_broken_at - interval '1 day'",
         )
         .await;
+
     check(0);
 }
 
@@ -723,6 +783,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
             .args(["policy", "show", "-o", "csv"])
             .run()
             .expect_status(0);
+
         rules
             .stdout
             .lines()
@@ -730,6 +791,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
+
     let defaults = [
         "give-up,any,1000",
         "hold,any,2",
@@ -739,10 +801,12 @@ async fn the_policy_is_set_by_its_owner_alone() {
         "any,production,10000",
     ];
     assert_eq!(rules(), defaults);
+
     let grant = format!(
         "GRANT ALL ON whizbang_operator.policy TO {}",
         guarded.maria.0
     );
+
     for sql in ["", &grant] {
         guarded.db.execute(sql).await;
         let refused = guarded
@@ -758,6 +822,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
             refused.stderr
         );
     }
+
     let set = |args: &[&str]| {
         let fixed = ["--yes", "--reason", "agreed"];
         Whizbang::new(&guarded.db)
@@ -769,10 +834,13 @@ async fn the_policy_is_set_by_its_owner_alone() {
     };
     set(&["hold", "--never", "--dry-run"]).expect_status(0);
     assert_eq!(rules(), defaults);
+
     set(&["hold", "--never"]).expect_status(0);
     set(&["hold", "--over", "1", "--environment", "PROD"]).expect_status(0);
     assert!(rules().contains(&"hold,production,1".to_owned()));
+
     set(&["edit", "--over", "1"]).expect_status(2);
+
     // The environment is that of the profile.
     let hold = |environment: &str| {
         let config = format!(
@@ -780,6 +848,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
             guarded.maria.1
         );
         let args = ["dlq", "hold", "--type", "Dual.*", "--yes", "--reason", "r"];
+
         Whizbang::new(&guarded.db)
             .without_env("WHIZBANG_DATABASE_URL")
             .config(&config)
@@ -788,6 +857,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
     };
     hold("live").expect_status(5);
     hold("staging").expect_status(0);
+
     guarded.record_is_whole();
 }
 
@@ -819,6 +889,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
             .await;
         assert_eq!(says, at_risk, "{details}");
     }
+
     let ids: Vec<String> = sqlx::query_scalar(
         "INSERT INTO whizbang_operator.findings
             (finding_id, service, invariant, key, severity, repair, details, digest, first_seen_at,
@@ -830,6 +901,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     .fetch_all(&mut guarded.db.connect().await)
     .await
     .unwrap();
+
     let resolve = |id: &str| {
         guarded.run(
             &guarded.maria,
@@ -844,6 +916,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         )
     };
     resolve(&ids[0]).expect_status(0);
+
     let waits = resolve(&ids[1]).expect_status(5);
     let operation = waits.json()["summary"]["operation_id"]
         .as_str()
@@ -851,6 +924,7 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         .to_owned();
     let state = "SELECT string_agg(state, ',' ORDER BY key) FROM whizbang_operator.findings";
     assert_eq!(guarded.db.scalar::<String>(state).await, "resolved,open");
+
     // Nor with the record of another operation that needed nobody.
     let forged = format!(
         "UPDATE whizbang_operator.findings
@@ -864,17 +938,20 @@ async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
         guarded.sql(&guarded.maria, &forged).await,
         Err("WB001".to_owned())
     );
+
     guarded
         .run(
             &guarded.omar,
             &["operation", "approve", &operation, "--yes"],
         )
         .expect_status(0);
+
     guarded.apply(&operation).expect_status(0);
     assert_eq!(
         guarded.db.scalar::<String>(state).await,
         "resolved,resolved"
     );
+
     guarded.record_is_whole();
 }
 
@@ -886,6 +963,7 @@ async fn an_import_continues_only_from_the_approved_file() {
         .run()
         .expect_status(0)
         .stdout;
+
     guarded
         .db
         .execute(
@@ -893,6 +971,7 @@ async fn an_import_continues_only_from_the_approved_file() {
              VALUES ('import', 2)",
         )
         .await;
+
     let run = |lines: &str, args: &[&str]| {
         Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.maria.1)
@@ -909,6 +988,7 @@ async fn an_import_continues_only_from_the_approved_file() {
             .stdin(lines)
             .run()
     };
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters");
     for name in ["-", file.to_str().unwrap()] {
@@ -926,10 +1006,12 @@ async fn an_import_continues_only_from_the_approved_file() {
             "{}",
             waits.stderr
         );
+
         run(&lines, &apply).expect_status(5);
         guarded
             .run(&guarded.omar, &["operation", "approve", &id, "--yes"])
             .expect_status(0);
+
         let forged = lines.replace("Dual.Placed", "Dual.Forged");
         std::fs::write(&file, &forged).unwrap();
         run(&forged, &apply).expect_status(6);
@@ -938,6 +1020,7 @@ async fn an_import_continues_only_from_the_approved_file() {
             run(&lines, &apply).expect_status(0).json()["summary"]["done"],
             3
         );
+
         guarded.db.execute("TRUNCATE wh_dead_letters").await;
     }
 }

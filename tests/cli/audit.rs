@@ -56,6 +56,7 @@ fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
         ])
         .args(more)
         .run();
+
     output.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -88,6 +89,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     );
     assert_eq!(listed(&["--ticket", "INC-*"]), [&*hold]);
     assert_eq!(listed(&["--state", "refused"]), [&*refused]);
+
     for target in [
         &first.to_string(),
         &message.to_string(),
@@ -96,6 +98,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
     ] {
         assert_eq!(listed(&["--target", target]), [&*hold], "{target}");
     }
+
     assert_eq!(listed(&["--since", "1h"]).len(), 3);
     assert_eq!(listed(&["--until", "2026-01-01T00:00:00Z"]), [""; 0]);
     assert_eq!(listed(&["--schema", "orders_svc"]).len(), 3);
@@ -107,6 +110,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
         listed(&["--sort", "oldest"]),
         [&*hold, &*give_up, &*refused]
     );
+
     let page = audit(
         &db,
         &["list", "--sort", "oldest", "--limit", "1", "-o", "json"],
@@ -117,8 +121,10 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
         listed(&["--sort", "oldest", "--after", oldest]),
         [&*give_up, &*refused]
     );
+
     audit(&db, &["list", "--after", oldest]).expect_status(2);
     audit(&db, &["list", "--sort", "oldest", "--after", cursor]).expect_status(2);
+
     // Ages go by the clock of the server.
     for clock in ["2020-01-01T00:00:00Z", "2100-01-01T00:00:00Z"] {
         let lines = |args: &[&str]| {
@@ -134,6 +140,7 @@ async fn operations_are_listed_newest_first_by_every_filter(db: TestDatabase) {
         assert_eq!(lines(&["list", "--until", "1h", "-o", "ids"]), 0, "{clock}");
         assert_eq!(lines(&["export", "--since", "1h"]), 3, "{clock}");
     }
+
     assert_eq!(
         audit(&db, &["list", "--ticket", "none", "--fail-if-empty"]).status,
         4
@@ -167,6 +174,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
                 .unwrap()
                 .ends_with("--reason 'broker was down' --yes -o json")
         );
+
         let item = &shown["items"][0];
         assert_eq!(
             item["changes"],
@@ -177,6 +185,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
         );
         assert_eq!(item["before"]["recovery_status"], 0);
     }
+
     let unknown = Uuid::now_v7().to_string();
     let partly = audit(&db, &["show", &unknown, &operation]).expect_status(3);
     assert!(partly.stderr.contains(&unknown), "{}", partly.stderr);
@@ -190,6 +199,7 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
     ];
     let undone = change(&db, "hold", other, &[]);
     change(&db, "hold", kept, &[]);
+
     let undo = ["undo", &undone, "--reason", "a mistake", "--yes"];
     Whizbang::new(&db).args(undo).run().expect_status(0);
     let list = audit(&db, &["list", "-o", "json"]).expect_status(0).json();
@@ -204,6 +214,7 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
             (hold, json!(1))
         ]
     );
+
     // Only output for people suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
     screens.add(&table);
@@ -220,6 +231,7 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
             .stderr,
         ""
     );
+
     let items = |result: &str| {
         let shown = audit(&db, &["show", &undone, "--result", result, "-o", "json"])
             .expect_status(0)
@@ -238,6 +250,7 @@ fn changes(db: &TestDatabase, verb: &[&str], id: Uuid) -> Vec<String> {
         .args(fixed)
         .run()
         .expect_status(0);
+
     let shown = audit(db, &["show", &id, "--limit", "1", "-o", "json"])
         .expect_status(0)
         .json();
@@ -256,6 +269,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
                 .parked()
                 .leased_by(gone, "-1m")
         };
+
         let counted = table == WorkTable::Perspective && db.era() >= Era::D;
         let shown = changes(&db, &["retry", "--reset-attempts"], db.insert(row()).await);
         let names: BTreeSet<&str> = shown
@@ -267,6 +281,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
         expected.extend(counted.then_some("failures"));
         assert_eq!(names, expected, "{table:?}");
         assert!(shown.contains(&"attempts: 11 → 0".to_owned()), "{shown:?}");
+
         // Lowered, so that the reason is the row's own, which stays as it is.
         let id = db.insert(row().attempts(1).failures(1)).await;
         assert_eq!(
@@ -275,6 +290,7 @@ async fn every_column_that_changed_is_shown_and_no_other(db: TestDatabase) {
             "{table:?}"
         );
     }
+
     let id = db.insert(DeadLetter::outbox()).await;
     let replay = ["replay", "--allow-lossy", "--allow-out-of-order"];
     let now = if db.era() >= Era::E {
@@ -305,6 +321,7 @@ async fn bodies_show_only_as_raw(db: TestDatabase) {
         !shown.contains("the-body") && !shown.contains("s3cret"),
         "{shown}"
     );
+
     let raw = audit(&db, &["show", &operation, "-o", "json", "--raw"])
         .expect_status(0)
         .stdout;
@@ -323,6 +340,7 @@ async fn a_record_cannot_control_the_terminal() {
         ) SELECT * FROM o",
     )
     .await;
+
     for args in [
         &["list"][..],
         &["list", "--wide"],
@@ -360,9 +378,11 @@ async fn recorded(db: &TestDatabase, records: usize) -> Vec<String> {
 
 async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verdict(&db)["records"], 0);
+
     recorded(&db, 2).await;
     let id = db.insert(Row::outbox()).await;
     change(&db, "hold", id, &[]);
+
     // Neither the time zone of the session nor that of the reader is part of a record.
     db.execute(&format!(
         "ALTER DATABASE {} SET timezone = 'Asia/Kolkata'",
@@ -370,6 +390,7 @@ async fn an_untouched_audit_verifies(db: TestDatabase) {
     ))
     .await;
     recorded(&db, 1).await;
+
     let verdict = verdict(&db);
     assert_eq!(
         (&verdict["records"], &verdict["first"], &verdict["last"]),
@@ -382,16 +403,19 @@ async fn tampered(sql: &str, record: Value, code: &str) -> String {
     let db = TestDatabase::new(Era::C).await;
     recorded(&db, 5).await;
     assert_eq!(verdict(&db)["result"], "whole");
+
     db.execute(&format!(
         "SET session_replication_role = replica; SET search_path = whizbang_operator; {sql}"
     ))
     .await;
+
     let verdict = verdict(&db);
     assert_eq!(
         (&verdict["broken_record"], &verdict["code"]),
         (&record, &json!(code)),
         "{verdict}"
     );
+
     verdict["problem"].as_str().unwrap().to_owned()
 }
 
@@ -537,6 +561,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
         db.name()
     ))
     .await;
+
     let mut operator = <sqlx::PgConnection as sqlx::Connection>::connect(&url)
         .await
         .unwrap();
@@ -550,6 +575,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
         .fetch_one(&mut operator)
         .await;
     assert!(forged.is_err());
+
     let append = "SELECT whizbang_operator.append_audit($1)";
     let anothers: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
@@ -576,6 +602,7 @@ async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     .execute(&mut operator)
     .await
     .unwrap();
+
     let own: Uuid = sqlx::query_scalar(insert)
         .bind(&role)
         .fetch_one(&mut operator)
@@ -600,6 +627,7 @@ async fn the_export_holds_every_record_as_it_was_hashed() {
         .map(|line| serde_json::from_str(line).unwrap())
         .collect();
     assert_eq!(records.len(), 3);
+
     for (record, operation) in records.iter().zip(&operations) {
         assert_eq!(&record["operation_id"], operation);
         let body: String = db
@@ -609,12 +637,15 @@ async fn the_export_holds_every_record_as_it_was_hashed() {
             .await;
         assert_eq!(record["body"], body);
     }
+
     assert_eq!(records[1]["hash"], records[2]["previous_hash"]);
+
     let csv = audit(&db, &["export", "-o", "csv"]).expect_status(0).stdout;
     assert!(
         csv.starts_with("sequence,recorded_at,operation_id,previous_hash,hash,body"),
         "{csv}"
     );
+
     let third = records[2]["recorded_at"].as_str().unwrap();
     assert_eq!(
         audit(&db, &["export", "--since", third])
@@ -638,11 +669,13 @@ async fn the_record_of_a_long_chain_is_read_in_pages() {
          END LOOP; END $$",
     )
     .await;
+
     assert_eq!(verdict(&db)["records"], 350);
     assert_eq!(
         audit(&db, &["export", "-o", "ids"]).stdout.lines().count(),
         350
     );
+
     db.execute(
         "SET session_replication_role = replica; \
          UPDATE whizbang_operator.audit SET body = body || ' ' WHERE sequence = 301",
@@ -663,10 +696,12 @@ async fn the_record_needs_no_service_but_its_own_schema() {
         let output = audit(&db, args).expect_status(7);
         assert!(output.stderr.contains("migrate run"), "{}", output.stderr);
     }
+
     db.execute(&format!(
         "CREATE SCHEMA whizbang_operator; SET search_path = whizbang_operator; {OPERATOR_SCHEMA}"
     ))
     .await;
+
     for command in ["list", "verify", "export"] {
         // `migrate grants` needs a service, so no operator exists here.
         Whizbang::new(&db)
@@ -687,10 +722,12 @@ async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {
         db.era().dead_letter_schema()
     ))
     .await;
+
     let list = Whizbang::new(&db)
         .args(["dlq", "list", "-o", "ids"])
         .env("WHIZBANG_DATABASE_URL", &url);
     assert_eq!(list.run().expect_status(0).stdout.trim(), id.to_string());
+
     Whizbang::new(&db)
         .args(["audit", "list"])
         .env("WHIZBANG_DATABASE_URL", &url)
@@ -709,6 +746,7 @@ async fn changed_columns_are_redacted_by_the_configured_keys() {
         program.args(line.split(' ')).run().expect_status(0)
     };
     run(format!("park {id} --reason test --yes"));
+
     let item = |flag: &str| {
         run(format!("audit show {id} -o json{flag}")).json()["data"][0]["items"][0].clone()
     };
@@ -730,6 +768,7 @@ async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
         for _ in 0..count {
             promote.push_str(&format!(" {}", db.insert(Row::outbox()).await));
         }
+
         let output = Whizbang::new(&db)
             .args(promote.split(' '))
             .run()
@@ -747,11 +786,13 @@ async fn a_long_verification_shows_how_much_there_is_to_do() {
         .args(["park", &id, "--reason", "test", "--yes"])
         .run()
         .expect_status(0);
+
     let mut other = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK whizbang_operator.items")
         .execute(&mut other)
         .await
         .unwrap();
+
     let verify =
         Whizbang::new(&db)
             .env("TERM", "xterm")
@@ -759,5 +800,6 @@ async fn a_long_verification_shows_how_much_there_is_to_do() {
     let mut terminal = verify.spawn_on_terminal();
     terminal.expect("verifying audit log: 0 of ");
     drop(other);
+
     terminal.finish().expect_status(0);
 }

@@ -21,6 +21,7 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
          CREATE TRIGGER meddle BEFORE {on} FOR EACH ROW EXECUTE FUNCTION meddle()"
     ))
     .await;
+
     let before = db.checksum_wh_tables().await;
     let refused = run(db, words);
     assert_eq!(
@@ -28,12 +29,14 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
         "{words:?}: {} {}",
         refused.stdout, refused.stderr
     );
+
     let items = refused.json()["data"].as_array().unwrap().clone();
     assert!(
         items.iter().any(|item| item["code"] == "server-refused"),
         "{words:?}: {items:?}"
     );
     assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
+
     db.execute("DROP FUNCTION meddle() CASCADE").await;
     let done: Value = run(db, words).expect_status(0).json();
     done["summary"]["operation_id"].as_str().unwrap().to_owned()
@@ -48,6 +51,7 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
         "-o",
         "json",
     ];
+
     Whizbang::new(db)
         .args(words.iter().copied())
         .args(flags)
@@ -91,12 +95,14 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
             .to_string();
         let operation = change(&db, updated, &["park", "--accept-deletion", &id]).await;
         change(&db, updated, &["operation", "undo", &operation]).await;
+
         change(
             &db,
             updated,
             &["retry", "--at", "+1h", "--accept-deletion", &id],
         )
         .await;
+
         change(&db, updated, &["retry", &id]).await;
 
         let operation = change(&db, died, &["promote", "--generation", "1", &id]).await;
@@ -104,12 +110,14 @@ async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
         change(&db, died, &["promote", "--generation", "1", &id]).await;
         change(&db, decided, &["dlq", "note", &id, "seen"]).await;
         change(&db, decided, &["dlq", "unhold", &id]).await;
+
         let operation = change(&db, decided, &["dlq", "give-up", &id]).await;
         change(&db, decided, &["operation", "undo", &operation]).await;
         change(&db, decided, &["dlq", "hold", &id]).await;
         if table == WorkTable::Inbox && db.era() >= Era::E {
             continue;
         }
+
         let replay = ["replay", "--allow-lossy", "--allow-out-of-order", &id];
         let operation = change(&db, inserted, &replay).await;
         change(&db, decided, &["operation", "undo", &operation]).await;

@@ -42,11 +42,13 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
         (&before["data"][0]["verdict"], &before["data"][0]["held"]),
         (&Value::Null, &json!(2))
     );
+
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_dlq_probe_campaigns (fingerprint, generation, probe_ids, wave)
          VALUES ('{ERROR}', 'build-7', ARRAY['{probe}'::uuid], 0)"
     ))
     .await;
+
     let shown = run(&db, &["dlq", "campaigns", "-o", "json"])
         .expect_status(0)
         .json();
@@ -59,11 +61,13 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
         ),
         (&json!(ERROR), &json!("pending"), &json!(true))
     );
+
     let letter = |id: Uuid| {
         run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).json()["data"][0].clone()
     };
     screens.add_text("campaign of a probe", &letter(probe)["campaign"]);
     screens.add_text("campaign of another", &letter(other)["campaign"]);
+
     let replay = run(
         &db,
         &[
@@ -78,11 +82,13 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     )
     .json();
     screens.add_text("warnings", format!("{:#}", replay["data"][0]["warnings"]));
+
     // The probes succeeded, and the rest is released in waves.
     db.execute(
         "UPDATE orders_svc.wh_dlq_probe_campaigns SET verdict = 1, probes_succeeded = 1, wave = 2",
     )
     .await;
+
     let released = run(&db, &["dlq", "campaigns", "-o", "json"]).json()["data"][0].clone();
     assert_eq!(
         (&released["verdict"], &released["wave"]),
@@ -95,6 +101,7 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
     for _ in 0..3 {
         db.insert(held()).await;
     }
+
     // A dead letter with an operator's decision is not part of the cohort.
     db.insert(held().column("operator_disposition", 2)).await;
     let before = db.checksum_wh_tables().await;
@@ -108,14 +115,17 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
             "-o",
             "json",
         ]);
+
         program.args(more.iter().copied()).run()
     };
     release(&["--dry-run"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
+
     release(&["--yes"]).expect_status(0);
     let pending = "SELECT count(*) FROM orders_svc.wh_dead_letters \
                    WHERE recovery_status = 0 AND recovery_attempts = 0";
     assert_eq!(db.scalar::<i64>(pending).await, 3);
+
     run(&db, &["undo", "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert!(
@@ -134,6 +144,7 @@ async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(held()).await;
     db.insert(held().occurrence_of(schedule, 1)).await;
+
     let before = db.checksum_wh_tables().await;
     let release = run(
         &db,
@@ -150,6 +161,7 @@ async fn a_service_without_campaigns_says_when_they_were_introduced() {
     let db = TestDatabase::new(Era::C).await;
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
     screens.add(&shown);
+
     let release = run(
         &db,
         &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"],

@@ -65,6 +65,7 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
             &["replay", &row, "--allow-out-of-order", "--allow-lossy"],
         ),
     ];
+
     for (made, (format, words)) in (1..).zip(steps) {
         let program = change(&db, words).args(["--yes", "-o", format]);
         let stderr = program
@@ -73,8 +74,10 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
             .stderr;
         let operations = operations(&db).await;
         assert_eq!(operations.len(), made, "{stderr}");
+
         let operation = operations[made - 1];
         screens.add_text(&words.join(" "), without_os_error(&stderr));
+
         for command in [
             format!("whizbang audit show {operation}"),
             format!("whizbang undo {operation}"),
@@ -85,10 +88,12 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
             );
         }
     }
+
     let refused = change(&db, &["park", &dead, "--yes"])
         .run_into(Path::new("/dev/full"))
         .expect_status(74);
     screens.add_text("refused", without_os_error(&refused.stderr));
+
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let migrated = change(&db, &["migrate", "run", "--yes"])
         .by_owner()
@@ -111,14 +116,17 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
             "{more:?}"
         );
     }
+
     assert_eq!(
         (db.checksum_wh_tables().await, operations(&db).await),
         (before, Vec::<Uuid>::new())
     );
+
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     change(&db, &["migrate", "run", "--yes", "--columns", "nonsense"])
         .run()
         .expect_status(2);
+
     let made: bool = db
         .scalar("SELECT to_regclass('whizbang_operator.operations') IS NOT NULL")
         .await;
@@ -150,6 +158,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
         "",
         "all are parked or no rows by now"
     );
+
     // The ids of a promote lead on to its dead letters.
     let promote = change(
         &db,
@@ -166,6 +175,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     );
     let promoted = promote.run().expect_status(3).stdout;
     assert_eq!(promoted, format!("{waiting}\n"));
+
     let replay = change(
         &db,
         &[
@@ -198,6 +208,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
         &["dlq", "retry-by-service", "-"],
         &["migrate", "run"],
     ];
+
     for words in verbs {
         for (mode, kind) in [("--yes", "change"), ("--dry-run", "preview")] {
             let output = change(&db, words)
@@ -207,12 +218,14 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
                 .expect_status(0);
             let report = output.json();
             assert_eq!(report["kind"], kind, "{words:?}");
+
             for total in ["matched", "done", "skipped", "failed", "pending"] {
                 assert_eq!(
                     report["summary"][total], 0,
                     "{words:?}: {total} in {report}"
                 );
             }
+
             assert!(
                 report["summary"]["operation_id"].is_null(),
                 "{words:?}: {report}"
@@ -220,6 +233,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
             screens.add_text(&format!("{} {mode}", words.join(" ")), &output.stderr);
         }
     }
+
     assert!(
         operations(&db).await.is_empty(),
         "nothing was done, and nothing is recorded"
@@ -237,12 +251,14 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
             .stdout,
     )
     .await;
+
     let verbs: [&[&str]; 4] = [
         &["park", &row],
         &["retry", &row],
         &["dlq", "hold", &dead],
         &["replay", &dead, "--allow-lossy", "--allow-out-of-order"],
     ];
+
     let mut screens = Screens::per_era();
     let mut refused =
         |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
@@ -253,6 +269,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
                     "{words:?}: {}",
                     real.stderr
                 );
+
                 let dry = program(words).args(["--dry-run"]).run().expect_status(0);
                 assert!(
                     dry.stdout.contains("pending"),
@@ -263,6 +280,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
                     "{words:?}: {}",
                     dry.stderr
                 );
+
                 // The rest of a line with the cause may be PostgreSQL's own text.
                 let ours = dry
                     .stderr
@@ -274,6 +292,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
                 );
             }
         };
+
     let as_reader = |words: &[&str]| change(&db, words).env("WHIZBANG_DATABASE_URL", &url);
     refused(
         &as_reader,
@@ -287,6 +306,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         .execute("BEGIN; LOCK TABLE whizbang_operator.operations IN SHARE MODE")
         .await
         .unwrap();
+
     let beside_it = |words: &[&str]| change(&db, words).args(["--lock-timeout", "50ms"]);
     refused(&beside_it, 6, "lock timeout", "--lock-timeout");
     holder.execute("ROLLBACK").await.unwrap();
@@ -296,12 +316,14 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         db.name()
     ))
     .await;
+
     refused(
         &|words| change(&db, words),
         9,
         "read-only transaction",
         "primary",
     );
+
     // A session opened earlier can still write.
     holder
         .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!(

@@ -64,6 +64,7 @@ impl Answer {
 #[track_caller]
 fn read(output: &Output) -> Answer {
     assert!((0..=3).contains(&output.status), "{output:#?}");
+
     let mut lines = output.stdout.lines();
     let first = lines
         .next()
@@ -74,6 +75,7 @@ fn read(output: &Output) -> Answer {
         words[usize::try_from(output.status).unwrap()]
     );
     assert!(first.starts_with(&begin), "{first}");
+
     let (text, data) = first.split_once('|').unwrap_or((first, ""));
     let long: Vec<String> = lines.map(str::to_owned).collect();
     for line in &long {
@@ -82,6 +84,7 @@ fn read(output: &Output) -> Answer {
             "it would be taken for performance data: {line}"
         );
     }
+
     let first = text.trim_end().to_owned();
     let perf = performance_data(data.trim());
     Answer {
@@ -101,12 +104,14 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
         let mut rest = text
             .strip_prefix('\'')
             .unwrap_or_else(|| panic!("no label in {text}"));
+
         loop {
             let end = rest
                 .find('\'')
                 .unwrap_or_else(|| panic!("a label without end: {text}"));
             label.push_str(&rest[..end]);
             rest = &rest[end + 1..];
+
             match rest.strip_prefix('\'') {
                 Some(more) => {
                     label.push('\'');
@@ -115,13 +120,16 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
                 None => break,
             }
         }
+
         assert!(!label.contains('=') && !label.is_empty(), "{label}");
+
         let rest = rest
             .strip_prefix('=')
             .unwrap_or_else(|| panic!("no value for {label}"));
         let (fields, after) = rest.split_once(' ').unwrap_or((rest, ""));
         let fields: Vec<&str> = fields.split(';').collect();
         assert!(fields.len() <= 5, "{fields:?}");
+
         let digits = |c: char| c.is_ascii_digit() || matches!(c, '-' | '.');
         let unit = fields[0].trim_start_matches(digits);
         let value = match fields[0] {
@@ -133,6 +141,7 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
             ["", "s", "us", "ms", "%", "B", "KB", "MB", "TB", "c"].contains(&unit),
             "{unit}"
         );
+
         let field = |number: usize| fields.get(number).copied().unwrap_or_default();
         for range in [field(1), field(2)] {
             assert!(
@@ -142,9 +151,11 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
                 "{range}"
             );
         }
+
         for bound in [field(3), field(4)] {
             assert!(bound.is_empty() || bound.parse::<f64>().is_ok(), "{bound}");
         }
+
         let perf = Perf {
             value,
             unit: unit.to_owned(),
@@ -152,6 +163,7 @@ fn performance_data(mut text: &str) -> BTreeMap<String, Perf> {
             critical: field(2).to_owned(),
         };
         assert!(found.insert(label.clone(), perf).is_none(), "{label} twice");
+
         text = after.trim_start();
     }
     found
@@ -181,6 +193,7 @@ async fn each_state_has_its_exit_code(db: TestDatabase) {
         db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
             .await;
     }
+
     for (ranges, status) in [
         (&["-w", "5", "-c", "10"][..], 0),
         (&["-w", "2", "-c", "10"], 1),
@@ -195,6 +208,7 @@ async fn each_state_has_its_exit_code(db: TestDatabase) {
         assert_eq!(answer.status, status, "{ranges:?}: {answer:#?}");
         assert_eq!((answer.value("poison"), answer.long.len()), (Some(3.0), 0));
     }
+
     let perf = &ask(&db, &["poison", "-w", "5:", "-c", "@1:2"]).perf["poison"];
     assert_eq!(
         (perf.warning.as_str(), perf.critical.as_str()),
@@ -224,9 +238,11 @@ async fn any_failure_gives_the_unknown_state() {
         let output = whizbang().args(args.iter().copied()).run();
         assert_eq!(read(&output).status, 3, "{args:?}");
     }
+
     let nowhere =
         Whizbang::without_database().args(["check", "--database-url", "postgres://127.0.0.1:1/x"]);
     assert_eq!(read(&nowhere.run()).status, 3);
+
     let before = Whizbang::new(&db).args(["-o", "table", "check", "--nonsense"]);
     assert_eq!(read(&before.run()).status, 3, "flags may come first");
     assert_eq!(
@@ -235,6 +251,7 @@ async fn any_failure_gives_the_unknown_state() {
             .status,
         3
     );
+
     let json = whizbang()
         .args(["--schema", "nowhere", "-o", "json"])
         .run()
@@ -259,6 +276,7 @@ async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
     assert_eq!(answer.status, 0, "{answer:#?}");
     screens.add_text("first line", &answer.first);
     assert_eq!(answer.long.len(), 12);
+
     let report = record(&db, &[]);
     let names: Vec<&str> = report["data"]
         .as_array()
@@ -266,6 +284,7 @@ async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
         .iter()
         .map(|row| row["check"].as_str().unwrap())
         .collect();
+
     for (name, line) in names.iter().zip(&answer.long) {
         assert!(line.starts_with(&format!("{name} OK: ")), "{line}");
         assert!(answer.perf.contains_key(*name));
@@ -275,6 +294,7 @@ async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
 async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
+
     // Undecided: one is pending and one held by the service; an operator holds one, two are
     // finished.
     for letter in [
@@ -290,10 +310,12 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     ] {
         db.insert(letter).await;
     }
+
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-3h").parked())
         .await;
     db.insert(Row::outbox().stream(stream).at("-2h")).await;
+
     let retrying = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -304,6 +326,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
             .scheduled_in("4m"),
     )
     .await;
+
     db.insert(Row::inbox().at("-1m")).await;
     let answer = ask(&db, &[]);
     for (label, value) in [
@@ -321,9 +344,11 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     ] {
         assert_eq!(answer.value(label), Some(value), "{label}");
     }
+
     let age = answer.value("oldest").unwrap();
     assert!((7200.0..7300.0).contains(&age), "{age}");
     assert_eq!(answer.perf["oldest"].unit, "s");
+
     // The command that is named shows what was counted.
     for (args, count) in [
         (&["dead-letters"][..], 2.0),
@@ -331,6 +356,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
     ] {
         let answer = ask(&db, &[args, &["-w", "0"]].concat());
         assert_eq!(answer.value("dead-letters"), Some(count));
+
         let command = &answer.first[answer.first.rfind(": whizbang ").unwrap() + 2..];
         let shown = Whizbang::new(&db)
             .args(command.split(' ').skip(1))
@@ -342,15 +368,18 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
             "{command}"
         );
     }
+
     assert_eq!(
         ask(&db, &["poison", "--min-attempts", "11"]).value("poison"),
         Some(0.0)
     );
+
     // Worst first, and each that is not OK ends with a command that whizbang takes.
     assert!(
         answer.long[0].starts_with("oldest CRITICAL: "),
         "{answer:#?}"
     );
+
     for line in answer
         .long
         .iter()
@@ -364,6 +393,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
         let shown = Whizbang::new(&db).args(command.split(' ').skip(1)).run();
         assert_eq!(shown.status, 0, "{command}: {shown:#?}");
     }
+
     let aimed = ask(&db, &["poison", "--schema", SCHEMA]);
     assert!(
         aimed
@@ -381,6 +411,7 @@ async fn critical_outranks_unknown_which_outranks_warning() {
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
         .await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
+
     let unknown = ask(&db, &["dead-letters"]);
     assert_eq!(
         (unknown.status, unknown.value("dead-letters")),
@@ -388,6 +419,7 @@ async fn critical_outranks_unknown_which_outranks_warning() {
         "era A has none to count"
     );
     assert_eq!(ask(&db, &["poison", "dead-letters"]).status, 3);
+
     let worst = ask(&db, &["poison", "dead-letters", "-c", "poison=0"]);
     assert_eq!(worst.status, 2);
     screens.add_text("first line", &worst.first);
@@ -397,11 +429,13 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     let mut screens = Screens::new();
     healthy(&db).await;
     let letters = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
+
     // The statement fails, and the transaction with it.
     db.execute(&format!(
         "ALTER TABLE {letters} RENAME COLUMN recovered_at TO was_recovered_at"
     ))
     .await;
+
     let answer = ask(&db, &[]);
     assert_eq!(answer.status, 3);
     assert!(
@@ -420,10 +454,12 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
         11,
         "{answer:#?}"
     );
+
     db.execute(&format!(
         "ALTER TABLE {letters} RENAME COLUMN was_recovered_at TO recovered_at"
     ))
     .await;
+
     // Several checks share one query, which is not retried for each.
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN attempts TO was_attempts")
         .await;
@@ -434,12 +470,15 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
             "{answer:#?}"
         );
     }
+
     assert!(answer.long("instances").starts_with("instances OK: "));
+
     db.execute(
         "ALTER TABLE wh_outbox RENAME COLUMN was_attempts TO attempts; \
          DROP SCHEMA whizbang_operator CASCADE",
     )
     .await;
+
     let answer = ask(&db, &[]);
     for name in [
         "parked-overdue",
@@ -451,6 +490,7 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
         assert!(line.starts_with(&format!("{name} UNKNOWN: ")), "{line}");
         screens.add_text(name, line);
     }
+
     assert_eq!(
         answer
             .long
@@ -468,6 +508,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
     healthy(&db).await;
     db.execute("ALTER TABLE wh_dead_letters RENAME COLUMN recovered_at TO was_recovered_at")
         .await;
+
     let proxy = Proxy::new(&db);
     proxy.be_ready_late();
     let answer = read(
@@ -497,18 +538,21 @@ async fn open_findings_count_by_severity() {
              query = \"SELECT key FROM public.wrong\"\n"
         )
     };
+
     let run = |config: &str, args: &[&str]| {
         Whizbang::new(&db)
             .config(config)
             .args(args.iter().copied())
             .run()
     };
+
     let ask = |config: &str, args: &[&str]| {
         read(&run(config, &[&["check", "invariants"], args].concat()))
     };
     let warning = invariants("warning");
     let critical = invariants("critical");
     db.execute("CREATE TABLE public.wrong (key text)").await;
+
     let never = ask(&warning, &[]);
     assert_eq!(
         (never.status, never.value("invariants-checked")),
@@ -519,21 +563,26 @@ async fn open_findings_count_by_severity() {
         never.first.ends_with(": whizbang invariant check"),
         "{never:#?}"
     );
+
     run(&warning, &["invariant", "check"]).expect_status(0);
     assert_eq!(ask(&warning, &[]).status, 0);
+
     // The state is unknown for a new invariant and for one that cannot be queried.
     let another = warning.replace("one", "another");
     assert_eq!(ask(&format!("{warning}{another}"), &[]).status, 3);
+
     db.execute("ALTER TABLE public.wrong RENAME TO away").await;
     run(&warning, &["invariant", "check"]).expect_status(3);
     let unknown = ask(&warning, &[]);
     assert_eq!(unknown.status, 3, "{unknown:#?}");
     screens.add_text("an invariant that cannot be queried", &unknown.first);
     assert_eq!(ask("", &[]).status, 0, "it is no invariant any more");
+
     db.execute(
         "ALTER TABLE public.away RENAME TO wrong; INSERT INTO public.wrong VALUES ('a'), ('b')",
     )
     .await;
+
     for (config, status, bad) in [(&warning, 1, 0.0), (&critical, 2, 2.0)] {
         run(config, &["invariant", "check"]).expect_status(1);
         let answer = ask(config, &[]);
@@ -550,6 +599,7 @@ async fn open_findings_count_by_severity() {
             "{answer:#?}"
         );
     }
+
     let ids = run("", &["finding", "list", "-o", "ids"]).stdout;
     let resolve = [
         "finding",
@@ -560,17 +610,20 @@ async fn open_findings_count_by_severity() {
         "r",
         "--yes",
     ];
+
     Whizbang::new(&db)
         .args(resolve)
         .args(ids.lines())
         .run()
         .expect_status(0);
     assert_eq!(ask(&critical, &[]).status, 0, "a person settled them");
+
     // An invariant that is no longer checked is ignored.
     db.execute(
         "UPDATE whizbang_operator.invariant_checks SET checked_at = now() - interval '2 days'",
     )
     .await;
+
     let old = ask(&critical, &[]);
     assert!(
         old.status == 1 && old.first.ends_with(": whizbang invariant check"),
@@ -582,6 +635,7 @@ async fn open_findings_count_by_severity() {
 async fn a_statement_that_takes_too_long_is_unknown() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(Row::live_instance()).await;
+
     // Each row of it takes a second.
     db.execute(
         "CREATE FUNCTION slow() RETURNS boolean
@@ -590,6 +644,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
          CREATE VIEW wh_dead_letters AS SELECT * FROM real_dead_letters WHERE orders_svc.slow()",
     )
     .await;
+
     db.execute(
         "INSERT INTO real_dead_letters
            SELECT (jsonb_populate_record(NULL::real_dead_letters, jsonb_build_object(
@@ -602,6 +657,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
          'generation', 'g', 'retried_on_generations', '[]'::jsonb, 'operator_disposition', 0))).*",
     )
     .await;
+
     let answer = ask(
         &db,
         &["dead-letters", "instances", "--statement-timeout", "200ms"],
@@ -625,10 +681,12 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
     };
     let first = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
+
     let acknowledge = |args: &[&str]| {
         let whizbang = Whizbang::new(&db).args(["check", "--ack", "poison", "--actor", "ana"]);
         whizbang.args(args.iter().copied()).run()
     };
+
     let given = [
         "--until",
         "+1h",
@@ -637,14 +695,18 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         "--ticket",
         "T-1",
     ];
+
     let checksums = db.checksum_wh_tables().await;
     acknowledge(&[&given[..], &["--dry-run"]].concat()).expect_status(0);
     assert_eq!(ask(&db, &["poison"]).status, 1, "a dry run changes nothing");
+
     acknowledge(&given).expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, checksums);
+
     let silenced = ask(&db, &["poison"]);
     assert_eq!((silenced.status, silenced.value("poison")), (0, Some(1.0)));
     screens.add_text("acknowledged", &silenced.first);
+
     let report = record(&db, &["poison", "instances", "-c", "instances=0:"]);
     assert_eq!(
         (
@@ -660,6 +722,7 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         ),
         (&json!("warning"), &json!("ana"))
     );
+
     // The acknowledgement is recorded, and the audit is intact.
     let audit = Whizbang::new(&db)
         .args(["audit", "list", "--action", "acknowledge", "-o", "json"])
@@ -669,10 +732,12 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         (&audit["data"][0]["reason"], &audit["data"][1]),
         (&json!("known | since monday"), &Value::Null)
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     // The check alerts when things get worse, and goes silent when they return to the acknowledged
     // level.
     assert_eq!(
@@ -680,17 +745,21 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         2,
         "another state is worse"
     );
+
     let second = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
+
     db.execute(&format!(
         "DELETE FROM wh_inbox WHERE message_id = '{second}'"
     ))
     .await;
     assert_eq!(ask(&db, &["poison"]).status, 0);
+
     // The latest acknowledgement wins, and it expires.
     acknowledge(&["--until", "+1s", "--reason", "r"]).expect_status(0);
     tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
+
     db.execute(&format!(
         "DELETE FROM wh_inbox WHERE message_id = '{first}'"
     ))
@@ -705,6 +774,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
     for table in WorkTable::ALL {
         rows.push(db.insert(table.row()).await.to_string());
     }
+
     let park = |id: &str, until: &[&str]| {
         let whizbang = Whizbang::new(&db).args(["park", id, "--reason", "r", "--yes"]);
         whizbang.args(until.iter().copied()).run().expect_status(0)
@@ -713,18 +783,21 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
         .for_each(|id| drop(park(id, &["--until", "+1h"])));
     park(&db.insert(Row::outbox()).await.to_string(), &[]);
     assert_eq!(ask(&db, &["parked-overdue"]).status, 0);
+
     // Two hours go by.
     let inbox = if db.era() >= Era::D {
         "wh_inbox_state"
     } else {
         "wh_inbox"
     };
+
     let earlier = |table: &str| {
         format!(
             "UPDATE {table} SET scheduled_for = scheduled_for - interval '2 hours' \
              WHERE scheduled_for < 'infinity';"
         )
     };
+
     db.execute(&format!(
         "SET session_replication_role = replica; {}{}{}
          UPDATE whizbang_operator.items SET after = jsonb_set(after, '{{scheduled_for}}',
@@ -735,12 +808,14 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
         earlier("wh_perspective_events"),
     ))
     .await;
+
     let answer = ask(&db, &["parked-overdue"]);
     assert_eq!(
         (answer.status, answer.value("parked-overdue")),
         (1, Some(3.0)),
         "{answer:#?}"
     );
+
     Whizbang::new(&db)
         .args(["retry", &rows[0], "--reason", "r", "--yes"])
         .run()
@@ -761,6 +836,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
         .args(["dlq", "note", &id, "text", "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
+
     db.execute(
         "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator;
            SET search_path = whizbang_operator;
@@ -769,8 +845,10 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
          BEGIN FOR i IN 1..300 LOOP PERFORM append_audit(id); END LOOP; END $$",
     )
     .await;
+
     let whole = ask(&db, &["audit-chain"]);
     assert_eq!(whole.status, 0, "{whole:#?}");
+
     let last: i64 = db
         .scalar("SELECT max(sequence) FROM whizbang_operator.audit")
         .await;
@@ -779,6 +857,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
         "only the last 200: {whole:#?}"
     );
     screens.add_text("first line", &whole.first);
+
     for tampering in [
         format!(
             "UPDATE audit SET body = body || ' ' WHERE sequence = {}",
@@ -794,6 +873,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
             .args(["dlq", "note", &id, "text", "--reason", "r", "--yes"])
             .run()
             .expect_status(0);
+
         db.execute(&format!(
             "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator;
                SET search_path = whizbang_operator;
@@ -804,6 +884,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
              RESET SESSION AUTHORIZATION; SET session_replication_role = replica; {tampering}"
         ))
         .await;
+
         let broken = ask(&db, &["audit-chain"]);
         assert_eq!(
             (broken.status, broken.value("audit-chain")),
@@ -823,6 +904,7 @@ async fn several_services_answer_together() {
     add_billing_service(&db).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m"))
         .await;
+
     let answer = ask(&db, &["poison", "oldest", "--all-schemas"]);
     assert_eq!(answer.status, 1);
     assert_eq!(answer.value(&format!("{SCHEMA}/poison")), Some(1.0));
@@ -835,6 +917,7 @@ async fn several_services_answer_together() {
         answer.long[0].ends_with(&format!(" --schema {SCHEMA}")),
         "the command means the one: {answer:#?}"
     );
+
     let many = Whizbang::new(&db).args([
         "check",
         "--all-schemas",
@@ -862,6 +945,7 @@ async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
         program.args(["check", check]).run().expect_status(0);
         proxy.round_trips()
     };
+
     let checks = record(&db, &[]);
     // Where none was interrupted, operations are left out unless they are asked for.
     let names = checks["data"]
@@ -869,6 +953,7 @@ async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
         .unwrap()
         .iter()
         .map(|row| row["check"].as_str().unwrap());
+
     // Without sagas it asks nothing.
     let least = trips("stuck-sagas");
     for name in names.chain(["interrupted-operations"]) {

@@ -35,6 +35,7 @@ fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
         let (value, about) = line.split_once('\t').unwrap_or((line, ""));
         (value.to_owned(), about.to_owned())
     };
+
     output.stdout.lines().map(parted).collect()
 }
 
@@ -49,10 +50,12 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
                 .parked(),
         )
         .await;
+
     let letter = db
         .insert(DeadLetter::outbox().reason(3).message_type("Orders.Placed"))
         .await
         .to_string();
+
     for line in ["whizbang stream blocked ", "whizbang dlq list --stream "] {
         let found = offered(&db, line);
         assert_eq!(
@@ -61,9 +64,12 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
             "{line}"
         );
     }
+
     assert_eq!(offered(&db, "whizbang promote ")[0].0, message.to_string());
+
     let (id, about) = &offered(&db, "whizbang replay ")[0];
     assert!(*id == letter && about.contains("Placed"), "{id} {about}");
+
     let reasons = offered(&db, "whizbang dlq list --failure-reason ");
     assert_eq!(reasons[0].0, "serialization-error");
     screens.add_text("description of a failure reason", &reasons[0].1);
@@ -82,11 +88,13 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         "--yes",
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
+
     let (_, about) = &offered(&db, "whizbang undo ")[0];
     assert!(
         about.starts_with("hold, settled, ") && about.ends_with(": wait for the fix"),
         "{about}"
     );
+
     let plan = [
         "dlq",
         "give-up",
@@ -96,6 +104,7 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
         "--plan-only",
     ];
     Whizbang::new(&db).args(plan).run().expect_status(0);
+
     for line in ["whizbang operation cancel ", "whizbang undo "] {
         assert!(
             offered(&db, line)[0].1.starts_with("give-up, planned, "),
@@ -110,6 +119,7 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);
     stalled.freeze();
+
     let gone = Proxy::new(&db);
     gone.cut();
     let program = || Whizbang::without_database();
@@ -145,6 +155,7 @@ fn profiles_and_commands_need_no_database() {
         ask(program(), "whizbang dlq --profile=t").stdout,
         "--profile=two\n"
     );
+
     let of_profile = ask(program(), "whizbang --profile demo dlq his").stdout;
     assert!(of_profile.starts_with("histogram\t"), "{of_profile}");
     screens.add(&ask(program(), "whizbang dlq his"));
@@ -156,6 +167,7 @@ fn a_script_is_for_the_name_by_which_the_program_was_called() {
     let folder = tempfile::tempdir().unwrap();
     let link = folder.path().join("whizbang-ops");
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_whizbang"), &link).unwrap();
+
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let output = std::process::Command::new(&link)
             .args(["completions", shell])

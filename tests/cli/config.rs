@@ -49,9 +49,11 @@ fn show_without_origin_leaves_it_out_of_the_table_only() {
             .run()
             .expect_status(0)
     };
+
     for flags in [&[][..], &["--origin"]] {
         assert_eq!(program(flags).stdout.contains("ORIGIN"), !flags.is_empty());
     }
+
     let rows = program(&["-o", "json"]).json();
     let host = rows["data"]
         .as_array()
@@ -80,6 +82,7 @@ fn check_lists_everything_that_is_wrong_and_exits_78() {
         report["summary"]["problems"].as_u64().unwrap() >= 1,
         "{report}"
     );
+
     let text = report["data"].to_string();
     assert!(
         text.contains("PGSSLMODE") && !text.contains("hunter2"),
@@ -112,21 +115,25 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let output = run(named(), &["message", "show", &id, "-o", "ids"]).expect_status(0);
     assert_eq!(output.stdout.trim(), id);
     screens.add_text("warning", &output.stderr);
+
     run(
         unnamed(),
         &["overview", "--database-url", &db.operator_url()],
     )
     .expect_status(0);
     run(named(), &["config", "show"]).expect_status(0);
+
     // The file is needed because it lists the keys to redact.
     let output = run(named(), &["message", "show", &id, "--payload"]).expect_status(78);
     assert_eq!(output.stdout, "");
+
     run(named(), &["message", "show", &id, "--raw"]).expect_status(0);
 
     for args in [&["overview", "--profile", "live"][..], &["overview"]] {
         let output = run(unnamed().env("DATABASE_URL", db.operator_url()), args).expect_status(78);
         screens.add(&output);
     }
+
     run(named(), &["config", "check"]).expect_status(78);
 }
 
@@ -148,6 +155,7 @@ fn a_file_that_cannot_be_used_is_reported_with_its_line_and_exits_78() {
         screens.add(&output);
         assert_eq!(output.stdout, "");
     }
+
     let absent = Whizbang::without_database().env("WHIZBANG_CONFIG", "/nowhere/config.toml");
     absent.args(["overview"]).run().expect_status(78);
 }

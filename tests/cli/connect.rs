@@ -17,6 +17,7 @@ fn npgsql(db: &TestDatabase) -> (String, String) {
     let host = url.host_str().unwrap();
     let port = url.port().unwrap();
     let user = url.username();
+
     (
         format!(
             "Host={host};Port={port};Username={user};Database={}",
@@ -47,11 +48,13 @@ fn solution(db: &TestDatabase, home: &Path) -> PathBuf {
         &project.join("Orders.csproj"),
         "<Project><UserSecretsId>id-1</UserSecretsId></Project>",
     );
+
     let secrets = json!({"ConnectionStrings:orders-db": with_password(db)});
     write(
         &home.join(".microsoft/usersecrets/id-1/secrets.json"),
         &secrets.to_string(),
     );
+
     home.join("shop")
 }
 
@@ -77,6 +80,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
         (&saved["schema"], &saved["environment"], &saved["default"]),
         (&json!("orders_svc"), &json!(null), &json!(true))
     );
+
     let text = fs::read_to_string(&config).unwrap();
     assert!(
         text.contains(before) && text.contains("secrets.json") && !text.contains(&npgsql(&db).1),
@@ -95,6 +99,7 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
             .contains("already has a profile named orders")
     );
     assert_eq!(fs::read_to_string(&config).unwrap(), text);
+
     write(&home.join(".microsoft/usersecrets/id-1/secrets.json"), "{}");
     assert!(
         list.run()
@@ -120,6 +125,7 @@ async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
         &settings(&with_password(&db)),
     );
     write(&project.join("Billing.Api.csproj"), "<Project/>");
+
     let connect = [
         "connect",
         "Billing.Api/Billing.Api.csproj",
@@ -154,6 +160,7 @@ async fn on_a_terminal_the_user_chooses() {
     terminal.expect("Is this production?");
     terminal.send("y");
     terminal.finish().expect_status(0);
+
     let text = fs::read_to_string(config).unwrap();
     assert!(
         text.contains("[profile.orders-db]") && text.contains("environment = \"production\""),
@@ -175,6 +182,7 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
         let home = program.home().to_owned();
         let config = config_of(&program);
         let output = program.args(["connect"]).args([home]).args(more);
+
         (output.run(), fs::read_to_string(config).unwrap_or_default())
     };
     let (output, saved) = connect(&["--yes"]);
@@ -185,12 +193,14 @@ async fn variables_of_aspire_and_app_service_are_found_and_nothing_is_guessed() 
             && saved.is_empty(),
         "{told}"
     );
+
     let (output, saved) = connect(&["--yes", "--connection", "chat-db"]);
     assert_eq!(
         (output.status, saved.as_str()),
         (8, ""),
         "a profile that doesn't work is not saved"
     );
+
     let (output, saved) = connect(&["--yes", "--connection", "ORDERS"]);
     output.expect_status(0);
     assert!(
@@ -205,6 +215,7 @@ async fn the_search_path_chooses_among_several_services() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute("CREATE SCHEMA billing; CREATE TABLE billing.wh_outbox ()")
         .await;
+
     let list = |more: &str| {
         Whizbang::without_database()
             .env("WHIZBANG_DATABASE_URL", with_password(&db) + more)
@@ -212,6 +223,7 @@ async fn the_search_path_chooses_among_several_services() {
             .run()
     };
     list("").expect_status(2);
+
     list(";Search Path=public,orders_svc,billing").expect_status(0);
 }
 
@@ -231,10 +243,12 @@ async fn each_new_connection_gets_a_fresh_token() {
         "GRANT pg_read_all_data TO {role}; ALTER ROLE {role} PASSWORD 'a&b=1'"
     ))
     .await;
+
     let program = Whizbang::without_database()
         .config(&format!("{}\nuser = '{role}'", profile(&db, "cat ~/token")));
     let token = program.home().join("token");
     write(&token, "a&b=1\n");
+
     let program = program.args(["watch", "-o", "ndjson", "--every", "500ms"]);
     let running = program.spawn();
     let sessions = format!("FROM pg_stat_activity WHERE usename = '{role}' AND state = 'idle'");
@@ -245,6 +259,7 @@ async fn each_new_connection_gets_a_fresh_token() {
     write(&token, "second\n");
     db.execute(&format!("ALTER ROLE {role} PASSWORD 'second'"))
         .await;
+
     let renewed: String = db.scalar("SELECT now()::text").await;
     db.execute(&format!(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{role}'"
@@ -276,6 +291,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
     terminal.expect("Token:");
     terminal.send_line(&npgsql(&db).1);
     terminal.finish().expect_status(0);
+
     let told = program
         .stdin(npgsql(&db).1 + "\n")
         .run()
@@ -287,6 +303,7 @@ async fn a_password_command_may_prompt_only_on_a_terminal() {
 #[tokio::test]
 async fn a_message_links_to_its_trace() {
     const TRACE: &str = "4bf92f3577b34da6a3ce929d0e0e4736";
+
     let db = TestDatabase::new(Era::EPlus).await;
     let metadata =
         json!({"traceparent": format!("00-{TRACE}-00f067aa0ba902b7-01"), "CorrelationId": "a b&c"});
@@ -307,6 +324,7 @@ async fn a_message_links_to_its_trace() {
             .run()
             .expect_status(0)
     };
+
     let link = format!("https://traces.example/{TRACE}?c=a%20b%26c");
     assert_eq!(
         run(&["message", "show", &traced, "-o", "json"]).json()["data"][0]["trace_url"],
@@ -345,6 +363,7 @@ fn the_shipped_connection_strings_are_valid() {
         .map(|found| found.as_str())
         .collect();
     assert!(strings.len() >= 8, "{strings:?}");
+
     let certificate = root.join("tests/fixtures/certificates/version_1.pem");
     let file = regex_lite::Regex::new(r"sslrootcert=[^&]*\.pem").unwrap();
     for string in strings {

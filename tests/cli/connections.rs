@@ -28,6 +28,7 @@ impl PrivateServer {
             settings: Vec::new(),
             durable: false,
         };
+
         Self {
             server: Server::start(&spec).unwrap().stop_when_dropped(),
             folder,
@@ -64,6 +65,7 @@ impl PrivateServer {
             fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
             chown(&path, Some(owner.uid()), Some(owner.gid())).unwrap();
         }
+
         self.ask("ALTER SYSTEM SET ssl = on");
         self.reload();
     }
@@ -117,11 +119,13 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     server.show(VERSION_1, VERSION_1);
+
     let without_port = |text: &str| text.replace(&format!(":{}", server.server.port()), ":[port]");
     let output = server
         .doctor("db.example", "sslmode=require")
         .expect_status(8);
     screens.add_text("a certificate of version 1", without_port(&output.stderr));
+
     // Run the advice as printed, except that psql is pointed at this server.
     let told = output.stderr.replace('\n', " ");
     let remedy = quoted(&told)
@@ -136,10 +140,12 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     let roots = format!("sslrootcert={}", trusted.display());
     let unverified = found(server.doctor("db.example", "sslmode=require"), "connection");
     screens.add_text("without a root certificate", without_port(&unverified));
+
     for mode in ["verify-ca", "verify-full", "require"] {
         let output = server.doctor("db.example", &format!("sslmode={mode}&{roots}"));
         let connection = found(output, "connection");
         screens.add_text(mode, without_port(&connection));
+
         let output = server
             .doctor("other.example", &format!("sslmode={mode}&{roots}"))
             .expect_status(8);
@@ -172,6 +178,7 @@ fn the_first_suitable_server_is_used() {
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
     let copy = tempfile::tempdir().unwrap();
     drop(primary.server);
+
     shell(
         copy.path(),
         &format!(
@@ -179,10 +186,12 @@ fn the_first_suitable_server_is_used() {
             primary.folder.path().display()
         ),
     );
+
     primary = PrivateServer::start(primary.folder);
     let standby = PrivateServer::start(copy);
     let first = standby.server.port();
     let second = primary.server.port();
+
     // Nothing listens at port 1.
     let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
     let password = primary.server.password().unwrap();
@@ -191,6 +200,7 @@ fn the_first_suitable_server_is_used() {
             "postgresql://postgres:{password}@{servers}/postgres?target_session_attrs={wanted}"
         ))
     };
+
     for (wanted, port) in [
         ("any", first),
         ("read-write", second),
@@ -205,8 +215,10 @@ fn the_first_suitable_server_is_used() {
             "{wanted}: {connection}"
         );
     }
+
     drop(standby);
     assert!(found(taken("prefer-standby"), "connection").contains(&format!("127.0.0.1:{second}/")));
+
     let output = taken("standby").expect_status(8);
     screens.add(&output);
     assert!(!output.stderr.contains(password));
@@ -219,11 +231,13 @@ fn services_passwords_and_dotnet_connection_strings_work() {
     let password = server.server.password().unwrap();
     let port = server.server.port();
     server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
+
     let program = || Whizbang::without_database().args(["doctor", "-o", "json"]);
 
     let with_files = program().env("PGSERVICE", "shop");
     let service = format!("[shop]\nhost=localhost\nport={port}\nuser=postgres\ndbname=postgres\n");
     fs::write(with_files.home().join(".pg_service.conf"), service).unwrap();
+
     let passwords = with_files.home().join(".pgpass");
     fs::write(
         &passwords,
@@ -249,6 +263,7 @@ fn services_passwords_and_dotnet_connection_strings_work() {
             "{string}"
         );
     }
+
     // A later part of the password may look like anything.
     let broken =
         format!("Host=127.0.0.1;Port={port};Username=ann;Password=a@b#c;d;Database=postgres");

@@ -89,16 +89,19 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
             .args(more.iter().copied())
             .run()
     };
+
     for words in wrong {
         for more in [&[][..], &["--yes"], &["--dry-run"]] {
             assert_eq!(run(words, more).status, 2, "{words:?} {more:?}");
         }
     }
+
     db.execute(&format!(
         "DELETE FROM {}.wh_dead_letters",
         db.era().dead_letter_schema()
     ))
     .await;
+
     for more in [&[][..], &["--yes"], &["--dry-run"]] {
         let output = run(&["promote", &id], more).expect_status(2);
         assert!(
@@ -107,6 +110,7 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
             output.stderr
         );
     }
+
     assert_eq!(audit_records(&db).await, 0);
 }
 on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
@@ -133,6 +137,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
         count("done") + count("skipped") + count("failed") + count("pending")
     );
     screens.add_text("stderr", &output.stderr);
+
     let codes: Vec<Value> = output.json()["data"]
         .as_array()
         .unwrap()
@@ -177,6 +182,7 @@ async fn an_expectation_that_is_not_met_changes_nothing(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "expectation");
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(audit_records(&db).await, 1);
+
     park(&db, &[&id, "--reason", "r", "--yes", "--expect", "1"]).expect_status(0);
 }
 on_every_era!(an_expectation_that_is_not_met_changes_nothing);
@@ -211,6 +217,7 @@ async fn reason_and_ticket_of_the_incident_come_from_the_environment(db: TestDat
         .env("WHIZBANG_REASON", "outage 12")
         .env("WHIZBANG_TICKET", "OPS-12");
     program.args(["park", &id, "--yes"]).run().expect_status(0);
+
     let kept: (String, String) = (
         db.scalar("SELECT reason FROM whizbang_operator.operations")
             .await,
@@ -242,6 +249,7 @@ async fn control_characters_and_nul_are_refused() {
         .status,
         2
     );
+
     let output = Whizbang::new(&db)
         .args(["park", "-", "--reason", "r", "--yes"])
         .stdin("a\0b")
@@ -274,6 +282,7 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
         )
         .await;
     }
+
     let run = |format: &str| {
         Whizbang::new(&db)
             .args(["dlq", "list", "-o", format])
@@ -287,12 +296,14 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
         keys,
         ["kind", "version", "generated_at", "data", "page", "summary"]
     );
+
     let rows = json["data"].as_array().unwrap();
     let lines: Vec<Value> = run("ndjson")
         .lines()
         .map(|line| serde_json::from_str(line).unwrap())
         .collect();
     assert_eq!(&lines, rows);
+
     let ids: Vec<String> = run("ids").lines().map(str::to_owned).collect();
     assert_eq!(
         ids,
@@ -300,6 +311,7 @@ async fn every_format_carries_the_same_rows(db: TestDatabase) {
             .map(|row| row["dead_letter_id"].as_str().unwrap().to_owned())
             .collect::<Vec<_>>()
     );
+
     let csv = run("csv");
     let fields: Vec<&str> = rows[0]
         .as_object()
@@ -318,6 +330,7 @@ async fn an_empty_list_is_an_answer_unless_it_is_asked_to_fail(db: TestDatabase)
     let output = list(&["-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"], json!([]));
     assert_eq!(list(&["--fail-if-empty"]).status, 4);
+
     let unknown = list(&["--columns", "nonsense"]);
     assert_eq!(unknown.status, 2);
     assert!(
@@ -333,6 +346,7 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
         db.insert(DeadLetter::outbox().id(Uuid::from_u128(number + 1)))
             .await;
     }
+
     let mut seen = Vec::new();
     let mut after: Option<String> = None;
     loop {
@@ -351,11 +365,13 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
                 .iter()
                 .map(|row| row["dead_letter_id"].clone()),
         );
+
         match json["page"]["next"].as_str() {
             Some(next) => after = Some(next.to_owned()),
             None => break,
         }
     }
+
     let expected: Vec<Value> = (1..=7)
         .rev()
         .map(|number| json!(Uuid::from_u128(number)))
@@ -394,6 +410,7 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         .max()
         .unwrap();
     assert!(widest <= 100, "{widest}: {}", shown.stdout);
+
     let line = shown
         .stdout
         .lines()
@@ -404,8 +421,10 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
         "{}",
         shown.stdout
     );
+
     let left_out = "use --wide";
     assert!(shown.stdout.contains(left_out), "{}", shown.stdout);
+
     // Piped output is never truncated.
     let piped = Whizbang::new(&db)
         .args(["poison", "list"])
@@ -425,6 +444,7 @@ async fn an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones(db: TestData
     let unknown = Uuid::now_v7().to_string();
     let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
     run(&["dlq", "hold", &id, "--reason", "r", "--yes"]).expect_status(0);
+
     for show in [
         &["message", "show"][..],
         &["dlq", "show"],
@@ -439,17 +459,20 @@ async fn an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones(db: TestData
             "{show:?}: {}",
             output.stderr
         );
+
         let output = with(&[&unknown, &id]).expect_status(3);
         assert!(
             output.stderr.contains(&unknown),
             "{show:?}: {}",
             output.stderr
         );
+
         with(&["nonsense", &unknown]).expect_status(6);
         with(&["nonsense", &id]).expect_status(3);
         with(&["nonsense"]).expect_status(2);
         with(&[&unknown, "--fail-if-empty"]).expect_status(4);
     }
+
     for explain in ["blocked", "show"] {
         let output = run(&["stream", explain, &unknown, "-o", "json"]).expect_status(6);
         assert_eq!(output.json()["data"], json!([]), "{explain}");
@@ -458,8 +481,10 @@ async fn an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones(db: TestData
             "{explain}: {}",
             output.stderr
         );
+
         run(&["stream", explain, &unknown, "--fail-if-empty"]).expect_status(4);
     }
+
     run(&["promote", &unknown, "--reason", "r", "--yes"]).expect_status(6);
 }
 on_every_era!(an_id_that_is_nowhere_exits_6_alone_and_3_among_known_ones);
@@ -480,6 +505,7 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
             .expect_status(0)
             .stdout
     };
+
     let utc = "2026-01-02T03:04:05.000006Z";
     let local = "2026-01-02T08:34:05.000006+05:30";
     assert!(
@@ -498,10 +524,12 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
         show(&["--local"])
     );
     assert!(show(&["--wide"]).contains(utc), "{}", show(&["--wide"]));
+
     for format in ["json", "ndjson", "csv"] {
         // Programs read them, on whatever machine.
         assert!(show(&["--local", "-o", format]).contains(utc), "{format}");
     }
+
     Whizbang::new(&db)
         .args(["message", "show", &id, "--utc", "--local"])
         .run()
@@ -521,6 +549,7 @@ async fn lossy_plan(db: &TestDatabase) -> String {
         "--reason",
         "r",
     ];
+
     Whizbang::new(db)
         .args(plan)
         .args(["-o", "ids"])
@@ -556,12 +585,14 @@ async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
         "BEGIN; SET LOCAL session_replication_role = replica; {rename}; COMMIT"
     ))
     .await;
+
     for verb in ["apply", "approve", "cancel"] {
         Whizbang::new(&db)
             .args(["operation", verb, &plan, "--reason", "r", "--yes"])
             .run()
             .expect_status(7);
     }
+
     assert_eq!(
         db.scalar::<String>("SELECT state FROM whizbang_operator.operations")
             .await,

@@ -74,6 +74,7 @@ async fn number(connection: &mut PgConnection, sql: &str) -> i64 {
 fn the_server_starts_is_reused_is_made_afresh_and_stops() {
     let demo = Demo::new();
     assert_eq!(demo.state(), "absent");
+
     let before = demo
         .run(&["--profile", "demo", "dlq", "list"])
         .expect_status(78);
@@ -85,6 +86,7 @@ fn the_server_starts_is_reused_is_made_afresh_and_stops() {
 
     demo.run(&["demo", "start"]).expect_status(0);
     assert_eq!(demo.state(), "running");
+
     let newest = |demo: &Demo| {
         demo.run(&[
             "--profile",
@@ -102,11 +104,13 @@ fn the_server_starts_is_reused_is_made_afresh_and_stops() {
     let first = newest(&demo);
     demo.run(&["demo", "start"]).expect_status(0);
     assert_eq!(newest(&demo), first);
+
     demo.run(&["demo", "start", "--fresh"]).expect_status(0);
     assert_ne!(newest(&demo), first);
 
     demo.run(&["demo", "stop"]).expect_status(0);
     assert_eq!(demo.state(), "stopped");
+
     demo.run(&["--profile", "demo", "dlq", "list"])
         .expect_status(78);
     demo.run(&["demo", "stop", "--delete"]).expect_status(0);
@@ -140,6 +144,7 @@ async fn the_incident_is_realistic() {
                 UNION ALL SELECT stream_id FROM wh_perspective_events) AS w";
     let messages = number(db, work).await;
     assert!((4800..5200).contains(&messages), "{messages} messages");
+
     let streams = "SELECT count(*)
                      FROM (SELECT stream_id FROM wh_outbox UNION SELECT stream_id FROM wh_inbox
                    UNION SELECT stream_id FROM wh_perspective_events UNION SELECT stream_id
@@ -147,6 +152,7 @@ async fn the_incident_is_realistic() {
     let streams = number(db, streams).await;
     assert!((200..=220).contains(&streams), "{streams} streams");
     assert_eq!(number(db, "SELECT count(*) FROM wh_dead_letters").await, 47);
+
     let reasons: Vec<i32> =
         sqlx::query_scalar("SELECT DISTINCT failure_reason FROM wh_dead_letters ORDER BY 1")
             .fetch_all(&mut *db)
@@ -163,6 +169,7 @@ async fn the_incident_is_realistic() {
                       dead_letter_id) AS earlier
                     FROM wh_dead_letters) AS d WHERE earlier";
     assert_eq!(number(db, disorder).await, 0);
+
     for (what, sql) in [
         (
             "a .NET stack trace",
@@ -200,6 +207,7 @@ async fn the_incident_is_realistic() {
     ] {
         assert!(number(db, sql).await > 0, "{what}");
     }
+
     // Heartbeats are renewed, not dated in the future.
     assert_eq!(
         number(
@@ -209,9 +217,11 @@ async fn the_incident_is_realistic() {
         .await,
         0
     );
+
     let halves = "SELECT count(*) FROM wh_inbox FULL JOIN wh_inbox_state AS s USING (message_id)
                   WHERE arrival_position IS NULL OR s.status IS NULL";
     assert_eq!(number(db, halves).await, 0);
+
     let other = "SELECT count(*) FROM (
                  SELECT event_data FROM wh_outbox UNION ALL SELECT event_data FROM wh_inbox
                  UNION ALL SELECT envelope -> 'event_data' FROM wh_dead_letters
@@ -250,16 +260,19 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await
         .unwrap();
+
     let live = "SELECT count(*) FROM wh_live_instance_ids()";
     let end = Instant::now() + Duration::from_secs(60);
     while number(db, live).await < 2 {
         assert!(Instant::now() < end, "nobody renews the heartbeats");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     assert_eq!(
         number(db, "SELECT count(*) FROM wh_service_instances").await,
         2
     );
+
     let gone =
         "SELECT count(*) FROM wh_instance_evictions WHERE NOT wh_instance_is_live(instance_id)";
     assert_eq!(number(db, gone).await, 1);
@@ -332,12 +345,14 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
         .execute(&mut *db)
         .await
         .unwrap();
+
     let instances: Vec<Uuid> =
         sqlx::query_scalar("SELECT instance_id FROM wh_service_instances ORDER BY 1")
             .fetch_all(&mut *db)
             .await
             .unwrap();
     assert_eq!(instances.len(), 2);
+
     let mut claimed = Vec::new();
     for (rank, instance) in (0i32..).zip(instances) {
         for claim in [
@@ -358,6 +373,7 @@ async fn claim_all(db: &mut PgConnection) -> Vec<Uuid> {
             claimed.extend(rows.iter().map(|row| row.get::<Uuid, _>(0)));
         }
     }
+
     claimed
 }
 
@@ -399,6 +415,7 @@ async fn four_streams_have_followers_that_truly_wait() {
             !followers.iter().any(|id| claimed.contains(id)),
             "{cause}: followers are claimable"
         );
+
         tx.rollback().await.unwrap();
 
         let mut tx = db.begin().await.unwrap();
@@ -407,11 +424,13 @@ async fn four_streams_have_followers_that_truly_wait() {
             .execute(&mut *tx)
             .await
             .unwrap();
+
         let claimed = claim_all(&mut tx).await;
         assert!(
             followers.iter().all(|id| claimed.contains(id)),
             "{cause}: the head was not what they waited for"
         );
+
         tx.rollback().await.unwrap();
     }
 }
@@ -434,8 +453,10 @@ fn every_step_of_the_tour_succeeds() {
             tour.stdout
         );
     }
+
     // It stays up, for the reader's own commands, and holds what the tour did.
     assert_eq!(demo.state(), "running");
+
     let promoted = [
         "--profile",
         "demo",
@@ -450,9 +471,11 @@ fn every_step_of_the_tour_succeeds() {
         demo.run(&promoted).expect_status(0).stdout.lines().count(),
         1
     );
+
     // It ends with the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
     assert!(end.contains("Processed"), "{end}");
+
     let replays = demo
         .run(&[
             "--profile",
@@ -482,6 +505,7 @@ fn every_step_of_the_tour_succeeds() {
         !outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"),
         "{report}"
     );
+
     let retried = end
         .lines()
         .find_map(|line| line.strip_prefix("Retried"))
@@ -539,6 +563,7 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
             .unwrap();
         assert!(count > 0, "{failure}");
     }
+
     let run = |args: &[&str]| demo.run(&[&["--profile", "demo"], args].concat());
     let report = run(&["saga", "report", "--saga", "checkout", "-o", "json"])
         .expect_status(0)
@@ -554,6 +579,7 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
         2,
         "two currencies: {report}"
     );
+
     let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
         .expect_status(0)
         .json();
@@ -561,9 +587,11 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
         (&stuck["summary"]["stuck"], &stuck["summary"]["slow"]),
         (&12.into(), &1.into())
     );
+
     let checked = run(&["invariant", "check", "--no-record", "-o", "json"])
         .expect_status(1)
         .json();
+
     for line in &checked["data"].as_array().unwrap()[..4] {
         assert_eq!(
             (&line["saga"], &line["verdict"]),
@@ -571,6 +599,7 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
             "{line}"
         );
     }
+
     // All can be repaired but the two whose compensation failed.
     run(&[
         "reconcile",
@@ -582,10 +611,12 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
         "r",
     ])
     .expect_status(0);
+
     let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"])
         .expect_status(0)
         .json();
     assert_eq!(stuck["summary"]["stuck"], 2);
+
     // Another `reconcile` wouldn't help those two, so none of their findings suggests it.
     let id = stuck["data"][0]["saga_id"].as_str().unwrap();
     let findings = run(&["finding", "show", id, "-o", "json"])
@@ -609,6 +640,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
     demo.run(&["demo", "start"]).expect_status(0);
     demo.run(&["--profile", "demo", "invariant", "check"])
         .expect_status(1);
+
     for list in [
         "overview",
         "poison list",
@@ -632,6 +664,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
             .args(["--profile", "demo"])
             .args(list.split(' '));
         let shown = program.spawn_on_terminal().finish();
+
         // Commands and cursors get copied, so only the terminal may wrap them.
         let copied = |line: &str| line.contains("whizbang ") || line.contains("--after ");
         for line in shown.stdout.lines().filter(|line| !copied(line)) {
@@ -662,6 +695,7 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
     ];
     let newest = demo.run(&newest).expect_status(0).stdout;
     assert_eq!(newest.lines().count(), 7);
+
     let mut replay = vec![
         "--profile",
         "demo",
@@ -671,6 +705,7 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
         "--yes",
     ];
     replay.extend(newest.lines());
+
     demo.run(&replay).expect_status(0);
 }
 
@@ -689,9 +724,11 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
             .json();
         retried += done["data"][0]["retried"].as_i64().unwrap();
     };
+
     while replay.is_running() {
         work(&["--for", "1s"]);
     }
+
     work(&[]);
     let replayed = replay.wait();
     assert!(replayed.stderr.contains("canary: 0 of 2"), "{replayed:?}");
@@ -707,6 +744,7 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
         "{}",
         refused.stderr
     );
+
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
     let newest = "SELECT dead_letter_id FROM wh_dead_letters
@@ -726,6 +764,7 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
         "--yes",
     ];
     demo.run(&words).expect_status(0);
+
     let settled = format!(
         "SELECT count(*) FROM wh_dead_letters \
          WHERE dead_letter_id = '{letter}' AND recovery_status = 3"
@@ -739,8 +778,10 @@ async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
         assert!(done["data"][0]["processed"].as_i64().unwrap() > 0, "{done}");
         replayed += done["data"][0]["replayed"].as_i64().unwrap();
     }
+
     // The service's own recovery may have brought others back.
     assert!(replayed >= 1);
+
     let held = "SELECT count(*) FROM wh_outbox \
                 WHERE lease_expiry BETWEEN now() AND now() + interval '10 seconds'";
     assert_eq!(number(db, held).await, 0);
@@ -765,6 +806,7 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
         ),
         (&"pass".into(), &true.into(), &1.into(), &3.into())
     );
+
     let fingerprint = campaign["fingerprint"].as_str().unwrap();
     let release = [
         "dlq",
@@ -792,6 +834,7 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     tour.expect("stream blocked");
     tour.expect("q to quit");
     tour.send("q");
+
     let ended = tour.finish().expect_status(0);
     assert!(
         ended.stdout.contains("demo stop") && !ended.stdout.contains("promote --dry-run"),
@@ -806,21 +849,27 @@ fn ctrl_c_in_the_tour_leaves_a_whole_record_and_a_running_server() {
     let program = Whizbang::without_database()
         .env("WHIZBANG_DEMO_DIR", demo.0.path())
         .args(["demo"]);
+
     // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
     let mut tour = program.through(["env", "--default-signal=INT"]).spawn();
     while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
         std::thread::sleep(Duration::from_millis(2));
     }
+
     std::thread::sleep(Duration::from_millis(30));
+
     // The process id may be reused once the tour has exited.
     if !tour.is_running() {
         panic!("the tour has ended before: {:?}", tour.wait());
     }
+
     tour.signal(Signal::SIGINT);
     let output = tour.wait();
+
     // Ended by the signal itself where it came before the first step.
     assert!([130, -2].contains(&output.status), "{output:?}");
     assert_eq!(demo.state(), "running");
+
     demo.run(&["--profile", "demo", "audit", "verify"])
         .expect_status(0);
 }

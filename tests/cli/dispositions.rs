@@ -88,6 +88,7 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
     let third = db.insert(DeadLetter::outbox()).await;
     let mut shown = Vec::new();
     let mut after = None::<String>;
+
     for _ in 0..3 {
         let cursor = after.iter().flat_map(|cursor| ["--after", cursor]);
         let page = Whizbang::new(&db)
@@ -96,6 +97,7 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
             .run()
             .expect_status(0)
             .json();
+
         shown.push(
             page["data"][0]["dead_letter_id"]
                 .as_str()
@@ -104,6 +106,7 @@ async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
         );
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
+
     assert_eq!(shown, [first, second, third].map(|id| id.to_string()));
     assert_eq!(after, None);
 }
@@ -113,6 +116,7 @@ async fn a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest(db: Te
         .insert(DeadLetter::outbox().column("dead_lettered_at", "294000-01-01T00:00:00Z"))
         .await;
     assert!(is_due(&db, later).await);
+
     let shown = Whizbang::new(&db)
         .args(["dlq", "due"])
         .run()
@@ -144,10 +148,12 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
         let id = db.insert(table.dead_letter()).await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
         assert_eq!(state(&db, id).await, (2, 2));
+
         db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
             .await;
         assert_eq!(state(&db, id).await, (2, 2));
         assert!(!is_due(&db, id).await);
+
         let notes: String = db
             .scalar(&format!(
                 "SELECT operator_actor || '|' || operator_notes FROM wh_dead_letters \
@@ -166,6 +172,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
     let id = db.insert(DeadLetter::outbox()).await;
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
     assert_eq!(state(&db, id).await, (2, 0));
+
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
         .await;
     let stays = db.era() >= Era::D;
@@ -187,6 +194,7 @@ async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
     run(&db, &["hold", &id_text]).expect_status(0);
+
     let output = run(&db, &["unhold", &id_text]).expect_status(0);
     assert_eq!(state(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
@@ -206,6 +214,7 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
     run(&db, &["hold", &id_text]).expect_status(0);
     run(&db, &["hold", &id_text, "--until-deploy"]).expect_status(0);
     run(&db, &["unhold", &id_text]).expect_status(0);
+
     let same: bool = db
         .scalar("SELECT next_recovery_at = '2126-01-01T00:00:00Z' FROM wh_dead_letters")
         .await;
@@ -218,6 +227,7 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
     let by_service = db.insert(DeadLetter::outbox().status(4)).await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
     assert_eq!(state(&db, by_operator).await, (4, 3));
+
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(6);
     for verb in ["hold", "unhold", "retry-by-service"] {
         for id in [by_operator, by_service] {
@@ -229,6 +239,7 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
             );
             screens.add(&output);
             assert_eq!(state(&db, id).await, before);
+
             run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
             run(&db, &["give-up", &id.to_string()]).expect_status(0);
             db.execute(&format!(
@@ -250,12 +261,14 @@ async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
                 .column("operator_disposition", 2),
         )
         .await;
+
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
     listener
         .listen(&format!("wh_work_i_{instance}"))
         .await
         .unwrap();
     run(&db, &["retry-by-service", &id.to_string()]).expect_status(0);
+
     let ring = tokio::time::timeout(Duration::from_secs(10), listener.recv())
         .await
         .unwrap()
@@ -277,11 +290,14 @@ async fn retry_by_service_at_a_time_leaves_it_until_then(db: TestDatabase) {
         ],
     )
     .expect_status(0);
+
     assert!(!is_due(&db, id).await);
+
     let then: bool = db
         .scalar("SELECT EXISTS (SELECT FROM fetch_dead_letters_due('2126-01-01T00:00:00Z', 10))")
         .await;
     assert!(then);
+
     run(
         &db,
         &["retry-by-service", &id.to_string(), "--at", "2h ago"],
@@ -304,9 +320,11 @@ async fn retry_by_service_goes_by_the_server_s_clock(db: TestDatabase) {
     ])
     .run()
     .expect_status(0);
+
     let then: bool = db
         .scalar("SELECT next_recovery_at > now() + interval '1h' FROM wh_dead_letters")
         .await;
+
     assert!(then);
 }
 
@@ -323,6 +341,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
             row.column(place, occurrence)
         };
         let id = db.insert(row).await.to_string();
+
         // A deploy or a campaign ends such a hold, and asks nobody.
         for verb in [
             &["unhold"][..],
@@ -338,6 +357,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
                 assert_eq!(output.json()["data"][0]["code"], code, "{verb:?} {flag}");
             }
         }
+
         run(
             &db,
             &[
@@ -348,6 +368,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
             ],
         )
         .expect_status(0);
+
         // Holding needs no flag, even if the service may already run the message.
         run(&db, &["hold", &id]).expect_status(0);
     }
@@ -360,6 +381,7 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
         .await;
     run(&db, &["note", &id.to_string(), "called the broker team"]).expect_status(0);
     run(&db, &["note", &id.to_string(), "they answered: größer"]).expect_status(0);
+
     let notes: String = db
         .scalar("SELECT operator_notes FROM wh_dead_letters")
         .await;
@@ -374,12 +396,15 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
         "{notes}"
     );
     assert_eq!(state(&db, id).await, (0, 0));
+
     // The text is missing: the last argument is an id.
     let forgotten = run(&db, &["note", &id.to_string()]).expect_status(2);
     screens.add(&forgotten);
+
     for text in ["-", "two\nlines", "\u{1b}[2J", "\u{202e}gnihton", "  "] {
         run(&db, &["note", &id.to_string(), text]).expect_status(2);
     }
+
     assert_eq!(
         db.scalar::<String>("SELECT operator_notes FROM wh_dead_letters")
             .await,
@@ -395,12 +420,15 @@ async fn a_recovered_dead_letter_is_refused(db: TestDatabase) {
                 .column("recovered_at", "2026-11-01T00:00:00Z"),
         )
         .await;
+
     let before = db.checksum_wh_tables().await;
     for verb in ["hold", "unhold", "give-up", "retry-by-service"] {
         let output = run(&db, &[verb, &id.to_string(), "-o", "json"]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "recovered");
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     run(&db, &["note", &id.to_string(), "it went through"]).expect_status(0);
 }
 
@@ -411,6 +439,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
         .status(3)
         .column("recovered_at", "2026-11-01T00:00:00Z");
     db.insert(recovered).await;
+
     let open = db.insert(DeadLetter::outbox().source(message)).await;
     run(&db, &["hold", &message.to_string()]).expect_status(0);
     assert_eq!(state(&db, open).await, (2, 2));
@@ -423,6 +452,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
         (&item["code"], &item["table"], &item["dead_letter_id"]),
         (&json!("ambiguous"), &json!(null), &json!(null))
     );
+
     for candidate in [open, second] {
         assert!(
             item["message"]
@@ -432,6 +462,7 @@ async fn a_message_id_names_its_only_unrecovered_dead_letter(db: TestDatabase) {
             "{item}"
         );
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
@@ -478,6 +509,7 @@ async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDataba
     );
     assert_eq!(output.json()["summary"]["failed"], 2);
     assert_eq!(state(&db, id).await, (2, 2));
+
     run(&db, &["hold", &unknown.to_string()]).expect_status(6);
 }
 
@@ -485,11 +517,13 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
     let open = db.insert(DeadLetter::outbox()).await.to_string();
     let given_up = db.insert(DeadLetter::outbox().status(4)).await.to_string();
     let before = db.checksum_wh_tables().await;
+
     for verb in ["hold", "give-up", "retry-by-service", "unhold"] {
         let program =
             Whizbang::new(&db).args(["dlq", verb, &open, &given_up, "--reason", "r", "--dry-run"]);
         let output = program.run().expect_status(0);
         assert!(output.stderr.contains("--yes"), "{}", output.stderr);
+
         let text = output.stdout + &output.stderr;
         assert_eq!(
             text.contains("--override-disposition"),
@@ -497,6 +531,7 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
             "{text}"
         );
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -511,6 +546,7 @@ async fn a_refusal_leaves_one_record_and_changes_nothing(db: TestDatabase) {
     run(&db, &["unhold", &id.to_string()]).expect_status(6);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(records(&db).await, 1);
+
     let recorded: String = db
         .scalar(
             "SELECT o.state || ' ' || i.result || ' ' || i.code \
@@ -559,6 +595,7 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     lock.execute("SELECT FROM wh_dead_letters FOR UPDATE")
         .await
         .unwrap();
+
     let start = || dlq(&db, &["hold", &id, "--lock-timeout", "60s", "-o", "json"]);
     let first = start();
     let second = start();
@@ -568,11 +605,13 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     while db.scalar::<i64>(waiting).await < 2 {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+
     lock.rollback().await.unwrap();
     let mut ends: Vec<i32> = running.map(|running| running.wait().status).to_vec();
     ends.sort_unstable();
     assert_eq!(ends, [0, 6]);
     assert_eq!(records(&db).await, 2);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -593,6 +632,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
            ON whizbang_operator.operations, whizbang_operator.items TO {role}"
     ))
     .await;
+
     let before = db.checksum_wh_tables().await;
     let hold = dlq(&db, &["hold", &id]).env("WHIZBANG_DATABASE_URL", url);
     let output = hold.run().expect_status(9);
@@ -626,6 +666,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     let first = db
         .insert(DeadLetter::outbox().source(message).at("-3m").status(2))
         .await;
+
     db.insert(
         DeadLetter::outbox()
             .source(message)
@@ -634,6 +675,7 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
             .column("operator_disposition", 2),
     )
     .await;
+
     db.insert(DeadLetter::inbox().source(message).at("-1m"))
         .await;
     let refused =
@@ -654,11 +696,13 @@ async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
                     .to_string(),
             );
         }
+
         run(
             &db,
             &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"],
         )
         .expect_status(3);
+
         let pending = "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters \
                        WHERE recovery_status = 0";
         assert_eq!(db.scalar::<String>(pending).await, ids[2]);
@@ -670,6 +714,7 @@ async fn a_broken_audit_stops_every_change(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     db.execute("SET session_replication_role = replica; DELETE FROM whizbang_operator.audit_head")
         .await;
+
     let before = db.checksum_wh_tables().await;
     let output = run(&db, &["hold", &id]).expect_status(11);
     screens.add_text("stderr", &output.stderr);
@@ -696,6 +741,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
         &["hold", &first.to_string(), "--lock-timeout", "100ms"],
     )
     .expect_status(6);
+
     let output = run(
         &db,
         &[
@@ -708,6 +754,7 @@ async fn a_locked_dead_letter_is_a_conflict(db: TestDatabase) {
     )
     .expect_status(3);
     assert_eq!(output.json()["data"][0]["code"], "locked");
+
     lock.rollback().await.unwrap();
     assert_eq!(
         (state(&db, first).await, state(&db, second).await),
@@ -723,10 +770,12 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
                 .column("operator_notes", "n"),
         )
         .await;
+
     let row = "SELECT to_jsonb(d) FROM wh_dead_letters AS d";
     let before: Value = db.scalar(row).await;
     run(&db, &["give-up", &id.to_string()]).expect_status(0);
     assert_ne!(db.scalar::<Value>(row).await, before);
+
     db.execute(
         "DELETE FROM wh_dead_letters;
          INSERT INTO wh_dead_letters
@@ -734,6 +783,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
            i.before) AS r",
     )
     .await;
+
     assert_eq!(db.scalar::<Value>(row).await, before);
 }
 
@@ -747,18 +797,22 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
         .insert(DeadLetter::inbox().source(message).at("-1h"))
         .await
         .to_string();
+
     for verb in ["hold", "give-up"] {
         let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
         screens.add_text(verb, only_warning_about(&output, other));
     }
+
     let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"][0]["warnings"], json!([]));
+
     // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after
     // all.
     for status in [2, 1] {
         if status == 1 && db.era() >= Era::E {
             continue; // There the service itself holds such a one when the message dies again.
         }
+
         let message = Uuid::now_v7();
         let other = db
             .insert(DeadLetter::inbox().source(message).at("-2h").status(status))
@@ -772,6 +826,7 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
             &format!("the other has status {status}"),
             only_warning_about(&output, other),
         );
+
         run(&db, &["unhold", &other.to_string()]).expect_status(6);
     }
 }
@@ -798,12 +853,14 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
         let message = work.key();
+
         // Disposition 3 can be overridden, but the objection to running twice cannot.
         let older = table.dead_letter().source(message).at("-2h").status(2);
         let older = db.insert(older.column("operator_disposition", 3)).await;
         let newer = db
             .insert(table.dead_letter().source(message).at("-1h").status(2))
             .await;
+
         let refused = |code: &str, named: Option<Uuid>| {
             for verb in HANDOVERS {
                 let given = [
@@ -813,10 +870,12 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
                     "-o",
                     "json",
                 ];
+
                 let output =
                     run(&db, &[verb, &[&older.to_string()], &given].concat()).expect_status(6);
                 let item = &output.json()["data"][0];
                 assert_eq!(item["code"], code, "{verb:?} {table:?}: {item}");
+
                 let message = item["message"].as_str().unwrap();
                 assert!(
                     named.is_none_or(|id| message.contains(&id.to_string())),
@@ -830,6 +889,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
             }
         };
         refused("other-incarnation", Some(newer));
+
         let of_newer = format!("WHERE dead_letter_id = '{newer}'");
         let recovered = "SET recovery_status = 3, recovered_at = now()";
         db.execute(&format!("UPDATE wh_dead_letters {recovered} {of_newer}"))
@@ -838,6 +898,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
         db.execute(&format!("DELETE FROM wh_dead_letters {of_newer}"))
             .await;
         db.insert(work).await;
+
         refused("already-back", None);
     }
 }
@@ -850,6 +911,7 @@ async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
         .column("recovered_at", crate::support::row::time("-2h"));
     db.insert(recovered).await;
     db.insert(dead("-90min").status(4)).await;
+
     let last = db.insert(dead("-1h").status(2)).await.to_string();
     run(&db, &["unhold", &last]).expect_status(0);
     run(&db, &["retry-by-service", &last]).expect_status(0);
@@ -864,6 +926,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
+
     for table in WorkTable::ALL {
         let letter = table
             .dead_letter()
@@ -874,6 +937,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
             .await
             .to_string();
         let before = db.checksum_wh_tables().await;
+
         for verb in HANDOVERS {
             let given = ["--schema", "orders_svc", "--assume-own", "-o", "json"];
             let output = run(&db, &[verb, &[&id], &given].concat()).expect_status(6);
@@ -884,7 +948,9 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
             );
             assert!(output.stdout.contains("billing_svc"), "{}", output.stdout);
         }
+
         assert_eq!(before, db.checksum_wh_tables().await);
+
         // Keeping it from the wrong service needs no flag. The report names the owner.
         let output = run(
             &db,
@@ -909,18 +975,21 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
                 .status(2)
                 .column("operator_disposition", 2)
         };
+
         // Where there is one service, it can be nobody else's.
         run(
             &db,
             &[verb, &[&db.insert(held()).await.to_string()]].concat(),
         )
         .expect_status(0);
+
         let unknown = db.insert(held()).await.to_string();
         let own = db
             .insert(held().column("dead_lettered_by", json!(instance)))
             .await
             .to_string();
         add_billing_service(&db).await;
+
         let schema = ["--schema", "orders_svc", "-o", "json"];
         let output = run(&db, &[verb, &[&unknown], &schema].concat()).expect_status(6);
         assert_eq!(
@@ -928,6 +997,7 @@ async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDa
             "owner-unknown",
             "{verb:?}"
         );
+
         run(&db, &[verb, &[&unknown, "--assume-own"], &schema].concat()).expect_status(0);
         run(&db, &[verb, &[&own], &schema].concat()).expect_status(0);
         db.execute("DROP SCHEMA billing_svc CASCADE").await;
@@ -946,6 +1016,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
             .insert(DeadLetter::inbox().column("next_recovery_at", later))
             .await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
+
         if since.is_empty() {
             run(&db, &["unhold", &id.to_string()]).expect_status(0);
         } else {
@@ -954,6 +1025,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
             ))
             .await;
         }
+
         db.execute(&format!("SELECT mark_dead_letter_holding('{id}')"))
             .await;
         let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
@@ -973,6 +1045,7 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
         .await
         .to_string();
     run(&db, &["hold", &id]).expect_status(0);
+
     let told = |schema: &str| {
         let args = [
             "unhold",
@@ -982,9 +1055,11 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
             "--schema",
             schema,
         ];
+
         run(&db, &args).expect_status(0).stdout
     };
     assert!(told("orders_svc").contains("2126-01-01"));
+
     add_billing_service(&db).await;
     if db.era() != Era::B {
         // The move out of public left a copy in each service (facts §0).
@@ -993,6 +1068,7 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
         )
         .await;
     }
+
     let told = told("billing_svc");
     assert!(!told.contains("2126-01-01"), "{told}");
     screens.add_text("for the other service", told);
@@ -1005,6 +1081,7 @@ async fn shared_dead_letters_of_several_services_have_no_known_owner() {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let alone = run(&db, &["hold", &id]).expect_status(0);
     screens.add(&alone);
+
     db.execute(
         "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
     )

@@ -42,6 +42,7 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
                 .metadata(json!({"hops": 1})),
         )
         .await;
+
     let right = db
         .insert(
             DeadLetter::inbox()
@@ -51,6 +52,7 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
         .await;
     let found = report(&db, &[left, right], &[]);
     assert_eq!(found["kind"], "dead-letter-diff");
+
     let change = |path: &str, change: &str, left: Value, right: Value| json!({"path": path, "change": change, "left": left, "right": right});
     let mut rows = found["data"].as_array().unwrap().clone();
     rows.sort_by_key(|row| row["path"].to_string());
@@ -66,6 +68,7 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
     );
     assert_eq!(found["summary"]["differences"], 5);
     assert_eq!(found["summary"]["left"], format!("dead letter {left}"));
+
     // A path is what `--where` takes.
     let listed = Whizbang::new(&db)
         .args(["dlq", "list", "--where", "body.\"old.name\"=1", "-o", "ids"])
@@ -82,6 +85,7 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
         format!("{{\"a\": [100.00], \"b\": {long}}}"),
     ];
     let mut ids = Vec::new();
+
     for body in bodies {
         let id = db.insert(DeadLetter::outbox()).await;
         db.execute(&format!(
@@ -91,8 +95,10 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
         .await;
         ids.push(id);
     }
+
     let output = diff(&db, &ids, &[]).expect_status(0);
     screens.add(&output);
+
     diff(&db, &ids, &["--fail-if-empty"]).expect_status(4);
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data,b}}', '{long}1') \
@@ -100,6 +106,7 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
         ids[1]
     ))
     .await;
+
     let output = diff(&db, &ids, &["-o", "ndjson"]).expect_status(0);
     assert!(
         output.stdout.contains(&format!("{long}.0")) && output.stdout.contains(&format!("{long}1"))
@@ -121,6 +128,7 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
         "{}",
         output.stdout
     );
+
     let rows = output.json()["data"].clone();
     let paths: Vec<_> = rows
         .as_array()
@@ -130,6 +138,7 @@ async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
         .collect();
     assert_eq!(paths, ["body.card", "body.user.password"]);
     assert_eq!(rows[0]["left"], "[redacted]");
+
     let raw = report(&db, &ids, &["--raw"]);
     assert_eq!(raw["data"][0]["path"], "body.card.number");
     assert_eq!(
@@ -152,6 +161,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
         )
         .await;
     assert_eq!(report(&db, &[same], &[])["data"], json!([]));
+
     // The event store has no envelopes.
     let enveloped =
         json!({"id": event, "p": {"orderId": "4711", "total": 12.5}, "h": [{"to": "orders"}]});
@@ -159,6 +169,7 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
         .insert(letter.clone().id(Uuid::now_v7()).body(enveloped))
         .await;
     assert_eq!(report(&db, &[enveloped], &[])["data"], json!([]));
+
     let other = db
         .insert(
             letter
@@ -200,9 +211,11 @@ async fn a_diff_without_a_counterpart_is_refused(db: TestDatabase) {
     for ids in [&[unknown][..], &[letter, unknown], &[letter]] {
         screens.add(&diff(&db, ids, &[]).expect_status(6));
     }
+
     let projection = db.insert(DeadLetter::perspective()).await;
     let output = diff(&db, &[projection], &[]).expect_status(6);
     screens.add(&output);
+
     Whizbang::new(&db)
         .args(["dlq", "diff", "nonsense"])
         .run()

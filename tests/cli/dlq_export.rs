@@ -38,6 +38,7 @@ async fn expected(db: &TestDatabase) -> String {
         .execute(&mut connection)
         .await
         .unwrap();
+
     let lines = "SELECT string_agg(row_to_json(d)::text || E'\\n', '' ORDER BY d.dead_letter_id) \
                  FROM wh_dead_letters AS d";
     sqlx::query_scalar::<_, Option<String>>(lines)
@@ -55,6 +56,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
             .at("infinity"),
     )
     .await;
+
     let odd = db
         .insert(DeadLetter::inbox().column("retried_on_generations", json!(["1.0", "a,\"b\""])))
         .await;
@@ -64,6 +66,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
+
     db.insert(DeadLetter::perspective()).await;
     let output = export(&db, &[]).expect_status(0);
     assert_eq!(output.stdout, expected(&db).await);
@@ -73,6 +76,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
             .contains("1234567890123456789012345678901234567890.10")
     );
     screens.add_text("stderr", &output.stderr);
+
     for line in output.stdout.lines() {
         serde_json::from_str::<Value>(line).unwrap();
     }
@@ -87,6 +91,7 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
             .count(),
         1
     );
+
     let id = db
         .insert(
             DeadLetter::inbox()
@@ -94,6 +99,7 @@ async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase
                 .column("operator_notes", ""),
         )
         .await;
+
     let output = export(&db, &["-o", "csv"]).expect_status(0).stdout;
     let (heading, row) = output.split_once("\r\n").unwrap();
     let columns: Vec<String> = db
@@ -118,6 +124,7 @@ async fn what_the_filter_leaves_out_is_not_exported(db: TestDatabase) {
         .await;
     db.insert(DeadLetter::inbox().error("A.OneException: one"))
         .await;
+
     let signature = Whizbang::new(&db)
         .args(["dlq", "list", "--error-contains", "One", "-o", "json"])
         .run()
@@ -132,6 +139,7 @@ async fn what_the_filter_leaves_out_is_not_exported(db: TestDatabase) {
         .map(|line| serde_json::from_str::<Value>(line).unwrap()["dead_letter_id"].clone())
         .collect();
     assert_eq!(ids, [json!(wanted)]);
+
     export(&db, &["--destination", "nowhere", "--fail-if-empty"]).expect_status(4);
 }
 
@@ -140,6 +148,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
     let named = db.insert(DeadLetter::outbox()).await;
     let of_message = db.insert(DeadLetter::inbox().source(message)).await;
     db.insert(DeadLetter::outbox()).await;
+
     let exported = |args: &[&str], status: i32| {
         let output = export(&db, args).expect_status(status);
         let id = |line| serde_json::from_str::<Value>(line).unwrap()["dead_letter_id"].clone();
@@ -157,6 +166,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
     );
     assert_eq!(exported(&[&named, &unknown], 3), [json!(named)]);
     assert_eq!(exported(&[&unknown], 6), [json!(null); 0]);
+
     // A list that found nothing exports nothing.
     let piped = Whizbang::new(&db)
         .args(["dlq", "export", "-"])
@@ -169,6 +179,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
+
     // More rows than fit on the first page, then rows so large that few fit on a page.
     db.execute(
         "INSERT INTO wh_dead_letters
@@ -177,6 +188,7 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
          FROM wh_dead_letters AS d CROSS JOIN generate_series(1, 2500)",
     )
     .await;
+
     db.execute(
         "INSERT INTO wh_dead_letters
            SELECT (jsonb_populate_record(NULL::wh_dead_letters, to_jsonb(d) || jsonb_build_object(
@@ -185,6 +197,7 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
          FROM (SELECT * FROM wh_dead_letters LIMIT 1) AS d CROSS JOIN generate_series(1, 7) AS n",
     )
     .await;
+
     let output = export(&db, &[]).expect_status(0);
     let expected = expected(&db).await;
     assert!(
@@ -210,6 +223,7 @@ async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDat
     let first = program(&[name]).run().expect_status(0);
     assert_eq!(first.stdout, "");
     assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
+
     let mode = std::os::unix::fs::PermissionsExt::mode(&fs::metadata(&file).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600);
 
@@ -217,12 +231,15 @@ async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDat
     let refused = program(&[name]).run().expect_status(6);
     screens.add(&refused);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
+
     // One that fails midway leaves nothing behind.
     program(&[name, "--force", "--error-matches", "("]).run();
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
+
     program(&[name, "--force"]).run().expect_status(0);
     assert_eq!(fs::read_to_string(&file).unwrap(), expected(&db).await);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
+
     program(&[folder.path().join("no/such/folder").to_str().unwrap()])
         .run()
         .expect_status(74);
@@ -234,9 +251,11 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     let folder = tempfile::tempdir().unwrap();
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+
     let path = pipe.clone();
     let program = Whizbang::new(&db).args(["dlq", "export"]);
     let running = std::thread::spawn(move || program.run_into(&path));
+
     // Opened, and not read from: the pipe is full long before the page is written.
     let reader = fs::File::open(&pipe).unwrap();
     let sessions = "SELECT coalesce(string_agg(state, ',' ORDER BY state), 'none')
@@ -245,6 +264,7 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
                       OR state LIKE '%transaction%' AND datname = current_database()
                       AND pid <> pg_backend_pid()";
     let mut seen = String::new();
+
     for _ in 0..100 {
         std::thread::sleep(std::time::Duration::from_millis(20));
         seen = db.scalar(sessions).await;
@@ -252,10 +272,12 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
             break;
         }
     }
+
     assert!(
         !seen.contains("transaction") && !running.is_finished(),
         "{seen}"
     );
+
     drop(reader);
     running.join().unwrap();
 }
@@ -266,6 +288,7 @@ async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
         let refused = export(&db, &["-o", format]).expect_status(2);
         screens.add(&refused);
     }
+
     add_billing_service(&db).await;
     export(&db, &[]).expect_status(2);
     export(&db, &["--schema", "orders_svc"]).expect_status(0);

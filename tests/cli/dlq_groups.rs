@@ -59,6 +59,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
         };
         let dead = db.insert(failing()).await;
         db.insert(failing()).await;
+
         Whizbang::new(&db)
             .args([
                 "promote",
@@ -72,6 +73,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
             .run()
             .expect_status(0);
     }
+
     let found = groups(&db, &["--work"]);
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(
@@ -98,6 +100,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
         groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"],
         1
     );
+
     let refused = run(&db, &["--work", "--status", "held"]).expect_status(2);
     screens.add(&refused);
 }
@@ -107,19 +110,23 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
     let letter = |order, at: &str| DeadLetter::outbox().error(&timeout(order)).at(at);
     db.insert(letter(1, "2026-03-01T10:00:00Z").stream(stream))
         .await;
+
     db.insert(
         letter(2, "2026-03-01T12:00:00Z")
             .stream(stream)
             .column("error_fingerprint", "aa11"),
     )
     .await;
+
     let sample = db
         .insert(letter(3, "2026-03-01T14:00:00Z").column("error_fingerprint", "bb22"))
         .await;
     db.insert(letter(4, "2026-03-01T11:00:00Z").column("stream_id", Value::Null))
         .await;
+
     let found = groups(&db, &[]);
     assert_eq!(found.len(), 1);
+
     let group = &found[0];
     assert_eq!((&group["count"], &group["streams"]), (&json!(4), &json!(2)));
     assert_eq!(group["first_seen"], "2026-03-01T10:00:00.000000Z");
@@ -130,6 +137,7 @@ async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
         "System.TimeoutException: order 3 took longer than 3s"
     );
     assert_eq!(group["fingerprints"], json!(["aa11", "bb22"]));
+
     let error = group["error"].as_str().unwrap();
     assert!(
         error.starts_with("System.TimeoutException: order") && !error.contains('3'),
@@ -141,6 +149,7 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
     for order in 0..3 {
         db.insert(DeadLetter::inbox().error(&timeout(order))).await;
     }
+
     db.insert(DeadLetter::inbox().error("System.FormatException: no such currency"))
         .await;
     for group in groups(&db, &[]) {
@@ -150,6 +159,7 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
             .run()
             .expect_status(0);
         assert_eq!(json!(listed.stdout.lines().count()), group["count"]);
+
         let alone = run(&db, &["--signature", signature]).json();
         assert_eq!(
             (
@@ -158,6 +168,7 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
             ),
             (1, &group["count"])
         );
+
         let held = Whizbang::new(&db)
             .args([
                 "dlq",
@@ -174,6 +185,7 @@ async fn the_signature_of_a_group_finds_its_dead_letters(db: TestDatabase) {
             .expect_status(0);
         assert_eq!(held.json()["summary"]["done"], group["count"]);
     }
+
     let signatures = Whizbang::new(&db)
         .args(["dlq", "groups", "-o", "ids"])
         .run()
@@ -188,6 +200,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
             .generation(generation)
             .at(at)
     };
+
     let known = "System.Exception: known to us";
     let fresh = "System.FormatException: no such currency";
     db.insert(
@@ -196,10 +209,13 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
             .column("recovered_at", "2026-01-01T00:00:00Z"),
     )
     .await;
+
     db.insert(letter(known, "2.0", "-2h")).await;
     db.insert(letter(fresh, "2.0", "-1h")).await;
+
     // An instance of the build before may still run, and die last.
     db.insert(letter(known, "1.0", "-1m")).await;
+
     // Filtering must not make an error look new. The newest generation may have no matching dead
     // letters.
     for filter in [
@@ -220,6 +236,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
             })
             .collect();
         found.sort_by(|a, b| a.0.cmp(&b.0));
+
         let expected = [(known, false, "1.0"), (fresh, true, "2.0")]
             .map(|(error, new, generation)| (error.to_owned(), json!(new), json!(generation)));
         assert_eq!(found, expected, "{filter:?}");
@@ -233,18 +250,21 @@ async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatab
             .generation(generation)
             .at(at)
     };
+
     db.insert(letter("no answer from 10.0.0.1", "1.0", "-3h"))
         .await;
     db.insert(letter("no answer from 10.0.0.2", "2.0", "-2h"))
         .await;
     db.insert(letter("System.FormatException: x", "3.0", "-1h"))
         .await;
+
     let found = groups(&db, &["--generation", "2.0"]);
     assert_eq!(
         (&found[0]["new"], &found[0]["new_in"]),
         (&json!(false), &json!("1.0")),
         "{found:?}"
     );
+
     let found = groups(&db, &["--generation", "3.0"]);
     assert_eq!(
         (&found[0]["new"], &found[0]["new_in"]),
@@ -258,12 +278,14 @@ async fn errors_that_say_nothing_are_a_group_without_a_signature(db: TestDatabas
         .await;
     db.insert(DeadLetter::inbox().error("  ")).await;
     db.insert(DeadLetter::inbox().error(&timeout(1))).await;
+
     let found = groups(&db, &[]);
     assert_eq!(found.len(), 2);
     assert_eq!(
         (&found[0]["signature"], &found[0]["count"]),
         (&Value::Null, &json!(2))
     );
+
     let signature = found[1]["signature"].as_str().unwrap().to_owned();
     assert_eq!(groups(&db, &["--signature", &signature]).len(), 1);
 }
@@ -279,13 +301,16 @@ async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase
             db.insert(DeadLetter::outbox().error(error)).await;
         }
     }
+
     let counts: Vec<_> = groups(&db, &[])
         .iter()
         .map(|group| group["count"].clone())
         .collect();
     assert_eq!(counts, [json!(3), json!(2), json!(1)]);
+
     let first = run(&db, &["--limit", "1"]).expect_status(0);
     screens.add_text("stderr", &first.stderr);
+
     let first = first.json();
     assert_eq!(
         (
@@ -295,6 +320,7 @@ async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase
         (&json!(3), 1)
     );
     assert_eq!(first["summary"], json!({"groups": 3, "total": 6}));
+
     Whizbang::new(&db)
         .args([
             "dlq",
@@ -316,6 +342,7 @@ async fn groups_of_several_services_stay_apart(db: TestDatabase) {
         ))
         .await;
     }
+
     let found = groups(&db, &["--all-schemas"]);
     let services: Vec<_> = found
         .iter()

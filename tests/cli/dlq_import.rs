@@ -72,8 +72,10 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
         assert_eq!(done.json()["summary"]["done"], count);
         assert_eq!(db.checksum_wh_tables().await, before, "{more:?}");
     }
+
     let again = import(&db, &csv, &["--as-they-were", "--yes"]).expect_status(6);
     assert_eq!(again.json()["summary"]["skipped"], count);
+
     // Errors are reported with their line number before anything changes.
     let heading = csv.lines().next().unwrap();
     for (text, status) in [
@@ -84,6 +86,7 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
     ] {
         screens.add(&import(&db, &text, &["--yes"]).expect_status(status));
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
@@ -110,12 +113,14 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
                 .column("retried_on_generations", json!(["1.0", "a,\"b\"", ""])),
         )
         .await;
+
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope =
            '{{\"event_data\": {{\"n\": 1234567890123456789012345678901234567890.10, \"b\": null}}}}'
          WHERE dead_letter_id = '{odd}'"
     ))
     .await;
+
     let recovered = db
         .insert(
             DeadLetter::inbox()
@@ -123,6 +128,7 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;
+
     vec![
         odd,
         recovered,
@@ -135,6 +141,7 @@ async fn an_export_round_trips_exactly(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
     clear(&db).await;
+
     let output = import(&db, &lines, &["--yes", "--as-they-were"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -146,13 +153,16 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
     for table in WorkTable::ALL {
         db.insert(table.row()).await;
     }
+
     let lines = export(&db);
     clear(&db).await;
     import(&db, &lines, &["--yes"]).expect_status(0);
+
     let due: i64 = db
         .scalar("SELECT count(*) FROM fetch_dead_letters_due(now(), 100)")
         .await;
     assert_eq!(due, 0);
+
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')")
         .await;
     let state = |id: Uuid| {
@@ -167,9 +177,11 @@ async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
         held.starts_with("2/2/") && held.ends_with("Z ana: import: moved here"),
         "{held}"
     );
+
     for (id, settled) in [(ids[1], "3/0/"), (ids[2], "4/0/")] {
         assert_eq!(db.scalar::<String>(&state(id)).await, settled);
     }
+
     for table in WorkTable::ALL {
         assert_eq!(
             db.scalar::<i64>(&format!("SELECT count(*) FROM {}", table.name()))
@@ -183,6 +195,7 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
     insert_some(&db).await;
     let lines = export(&db);
     clear(&db).await;
+
     let first = import(&db, &lines, &["--yes"]).expect_status(0).json();
     let operation = first["summary"]["operation_id"]
         .as_str()
@@ -194,6 +207,7 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
         .expect_status(0)
         .json();
     assert_eq!(record["data"][0]["action"], "import");
+
     let before = db.checksum_wh_tables().await;
     let again = import(&db, &lines, &["--yes"]).expect_status(6).json();
     let items = again["data"].as_array().unwrap();
@@ -203,6 +217,7 @@ async fn a_second_import_changes_nothing(db: TestDatabase) {
     );
     assert_eq!(again["summary"]["skipped"], 3);
     assert_eq!(db.checksum_wh_tables().await, before);
+
     // One that operators decided about since is still the same dead letter.
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'seen', recovery_attempts = 7")
         .await;
@@ -214,6 +229,7 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let lines = export(&db);
     let before = db.checksum_wh_tables().await;
+
     for (column, value) in [
         ("error_text", json!("another")),
         ("envelope", json!({"event_data": {"orderId": 1}})),
@@ -223,7 +239,9 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
             .json();
         assert_eq!(output["data"][0]["code"], "differs");
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
+
     let id = json!(Uuid::now_v7());
     let strange = with(
         &with(&lines, "dead_letter_id", &id),
@@ -240,9 +258,11 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
+
     let extra = with(&line, "colour", &json!("red"));
     let mut short: Value = serde_json::from_str(&line).unwrap();
     short.as_object_mut().unwrap().remove("generation");
+
     for (lines, status) in [
         (format!("{line}\n{}", &line[..70]), 2),
         (format!("{line}[1]\n"), 2),
@@ -254,13 +274,16 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     ] {
         screens.add(&import(&db, &lines, &["--yes"]).expect_status(status));
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
             .await,
         0
     );
+
     let refused = import(&db, &line, &[]).expect_status(5);
     screens.add_text("without --yes", &refused.stderr);
+
     Whizbang::new(&db)
         .args(["dlq", "import", "/no/such/file", "--reason", "r", "--yes"])
         .run()
@@ -271,6 +294,7 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
+
     for (column, value) in [
         ("attempts_when_dlq", json!("many")),
         ("failure_reason", json!(1_u64 << 40)),
@@ -293,6 +317,7 @@ async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDat
             output.stderr
         );
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
             .await,
@@ -304,6 +329,7 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
     insert_some(&db).await;
     let lines = export(&db);
     clear(&db).await;
+
     let before = db.checksum_wh_tables().await;
     let output = import(&db, &lines, &["--dry-run"]).expect_status(0).json();
     assert_eq!(
@@ -311,6 +337,7 @@ async fn a_dry_run_imports_nothing(db: TestDatabase) {
         (&json!("preview"), &json!(3))
     );
     assert_eq!(db.checksum_wh_tables().await, before);
+
     import(&db, &lines, &["--yes", "--expect", "2"]).expect_status(6);
     import(&db, &lines, &["--yes", "--max-items", "2"]).expect_status(6);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -321,8 +348,10 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
     for _ in 0..4 {
         db.insert(DeadLetter::outbox()).await;
     }
+
     let lines = export(&db);
     clear(&db).await;
+
     // Some of it is there, as after an import that broke off.
     let begun: String = lines
         .lines()
@@ -330,6 +359,7 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
         .map(|line| format!("{line}\n"))
         .collect();
     import(&db, &begun, &["--yes", "--as-they-were"]).expect_status(0);
+
     let output = import(&db, &lines, &["--yes", "--as-they-were", "--chunk", "2"])
         .expect_status(3)
         .json();
@@ -344,6 +374,7 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
         [&json!(7), &json!(4), &json!(3), &json!(0)]
     );
     assert_eq!(export(&db), lines);
+
     let operation = summary["operation_id"].as_str().unwrap();
     let chunks: i32 = db
         .scalar(&format!(
@@ -351,10 +382,12 @@ async fn many_come_in_chunk_by_chunk_as_one_operation(db: TestDatabase) {
         ))
         .await;
     assert_eq!(chunks, 4);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     let preview = import(&db, &lines, &["--dry-run", "--chunk", "2"])
         .expect_status(0)
         .json();
@@ -365,16 +398,19 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     for _ in 0..60 {
         db.insert(DeadLetter::outbox()).await;
     }
+
     let lines = export(&db);
     clear(&db).await;
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters.ndjson");
     std::fs::write(&file, &lines).unwrap();
+
     let words = ["--as-they-were", "--reason", "r", "--yes", "--chunk", "1"];
     let running = Whizbang::new(&db)
         .args(["dlq", "import", file.to_str().unwrap()])
         .args(words)
         .spawn();
+
     while db
         .scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
         .await
@@ -382,8 +418,10 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
+
     running.signal(Signal::SIGKILL);
     assert_eq!(running.wait().status, -9);
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -392,12 +430,14 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
         Whizbang::new(&db).args(["operation", "resume", &operation, "--reason", "r", "--yes"]);
     let moved = folder.path().join("moved");
     std::fs::rename(&file, &moved).unwrap();
+
     let refused = resume.run().expect_status(2);
     assert!(
         refused.stderr.contains("whizbang dlq import"),
         "{}",
         refused.stderr
     );
+
     std::fs::rename(&moved, &file).unwrap();
     let summary = resume.args(["-o", "json"]).run().expect_status(0).json()["summary"].clone();
     assert_eq!(
@@ -425,11 +465,13 @@ fn again(csv: &str, write: &mut csv::WriterBuilder, more: usize) -> String {
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .from_reader(csv.as_bytes());
+
     for record in reader.records() {
         writer
             .write_record(record.unwrap().iter().chain(vec![""; more]))
             .unwrap();
     }
+
     String::from_utf8(writer.into_inner().unwrap()).unwrap()
 }
 
@@ -494,6 +536,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
             again(&csv, &mut csv::WriterBuilder::new(), 2).into(),
         ),
     ];
+
     for (form, text) in forms {
         clear(&db).await;
         let args = [
@@ -505,6 +548,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
             "--yes",
             "--as-they-were",
         ];
+
         Whizbang::new(&db)
             .args(args)
             .stdin(text)
@@ -519,6 +563,7 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
+
     let line = export(&db);
     clear(&db).await;
     for text in [
@@ -534,10 +579,12 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
             .expect_status(2);
         screens.add(&refused);
     }
+
     for empty in ["", "\n\n", whole(&db, "csv").as_str()] {
         let output = import(&db, empty, &["--yes"]).expect_status(0);
         screens.add_text("empty input", &output.stderr);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters")
             .await,
@@ -552,6 +599,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     let file = tempfile::NamedTempFile::new().unwrap();
     clear(&db).await;
     std::fs::write(&file, &lines).unwrap();
+
     let program = Whizbang::new(&db).args([
         "dlq",
         "import",
@@ -561,6 +609,7 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     ]);
     let mut terminal = program.spawn_on_terminal();
     terminal.expect("1 of 1?");
+
     // The length stays the same, so the line is still where it was.
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
     terminal.send("y");

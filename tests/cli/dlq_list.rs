@@ -55,6 +55,7 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;
+
     let middle = db.insert(DeadLetter::inbox()).await;
     let new = db.insert(DeadLetter::perspective().status(4)).await;
     assert_eq!(ids(&db, &[]), [new, middle, old]);
@@ -68,12 +69,14 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
             .status(2),
     )
     .await;
+
     db.insert(
         DeadLetter::perspective()
             .stream(Uuid::now_v7())
             .generation("9.9.9+abc"),
     )
     .await;
+
     let data =
         |args: &[&str]| dlq_list(&db, &[&["-o", "json"], args].concat()).json()["data"].clone();
     assert_eq!(data(&[]).as_array().map(Vec::len), Some(2));
@@ -101,8 +104,10 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
                 .at("-3h"),
         )
         .await;
+
     let other = db.insert(DeadLetter::inbox().at("-10m")).await;
     assert_eq!(ids(&db, &[]), [other, wanted]);
+
     let signature =
         dlq_list(&db, &["--status", "held", "-o", "json"]).json()["data"][0]["signature"].clone();
     let stream = stream.to_string();
@@ -133,6 +138,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     ] {
         assert_eq!(ids(&db, filter), [wanted], "{filter:?}");
     }
+
     for filter in [
         &["--newer-than", "1h"][..],
         &["--since", "1h"],
@@ -143,6 +149,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     ] {
         assert_eq!(ids(&db, filter), [other], "{filter:?}");
     }
+
     // The output says how a local time was interpreted.
     let local = Whizbang::new(&db)
         .env("TZ", "Asia/Kolkata")
@@ -154,6 +161,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         "{}",
         local.stderr
     );
+
     // A percent sign is one character, not any text; all conditions hold together.
     assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
     assert!(
@@ -163,15 +171,19 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         )
         .is_empty()
     );
+
     // A wrong path prefix looks like an empty result, so it gets a hint.
     assert!(ids(&db, &["--where", "body.tenant=acme"]).is_empty());
+
     let empty = dlq_list(&db, &["--where", "name=Ann"]).expect_status(0);
     screens.add(&empty);
+
     dlq_list(
         &db,
         &["--status", "held", "--table", "inbox", "--fail-if-empty"],
     )
     .expect_status(4);
+
     let unknown = dlq_list(&db, &["--status", "lost"]).expect_status(2);
     assert!(
         unknown
@@ -187,17 +199,22 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     for _ in 0..5 {
         all.insert(0, db.insert(DeadLetter::outbox()).await);
     }
+
     let first = dlq_list(&db, &["--limit", "2", "-o", "json"])
         .expect_status(0)
         .json();
     let cursor = first["page"]["next"].as_str().unwrap().to_owned();
+
     // What dies meanwhile does not shift the pages.
     db.insert(DeadLetter::outbox()).await;
     assert_eq!(ids(&db, &["--limit", "3", "--after", &cursor]), all[2..]);
+
     let last = dlq_list(&db, &["--limit", "3", "--after", &cursor, "-o", "json"]).json();
     assert_eq!(last["page"]["next"], Value::Null);
+
     let note = dlq_list(&db, &["--limit", "2"]).expect_status(0).stderr;
     assert!(note.contains("--after '"), "{note}");
+
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
@@ -208,6 +225,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
     for _ in 0..4 {
         all.push(db.insert(DeadLetter::outbox()).await);
     }
+
     if db.era() != Era::B {
         db.execute(&format!(
             "WITH moved AS (DELETE FROM wh_dead_letters WHERE dead_letter_id IN ('{}', '{}')
@@ -217,8 +235,10 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
         ))
         .await;
     }
+
     let oldest = ["--all-schemas", "--sort", "oldest"];
     assert_eq!(ids(&db, &oldest), all);
+
     let mut paged = Vec::new();
     let mut after = None::<String>;
     while paged.len() < 4 {
@@ -228,6 +248,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
         paged.push(page["data"][0]["dead_letter_id"].clone());
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
+
     assert_eq!(
         (paged, after),
         (all.iter().map(|id| json!(id)).collect(), None)
@@ -243,6 +264,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
             "--sort",
             order,
         ];
+
         let cursor = dlq_list(&db, &args).json()["page"]["next"]
             .as_str()
             .unwrap()
@@ -251,6 +273,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
             dlq_list(&db, &["--all-schemas", "--sort", other, "--after", &cursor]).expect_status(2);
         screens.add_text(&format!("a cursor of {order} for {other}"), &refused.stderr);
     }
+
     let unknown = dlq_list(&db, &["--sort", "size"]).expect_status(2);
     assert!(
         unknown.stderr.contains("newest, oldest"),
@@ -283,6 +306,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
                 wanted,
                 "{flag} at {clock}"
             );
+
             let counted = run(&["dlq", "histogram", "-o", "json"]).json();
             assert_eq!(counted["summary"]["total"], 1, "{flag} at {clock}");
         }
@@ -304,6 +328,7 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
     let letter = DeadLetter::outbox;
     let now = crate::support::row::time("0s");
     let mut tables = String::new();
+
     for (row, word) in [
         (letter(), "service"),
         (
@@ -334,12 +359,14 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
             (&json["data"][0]["dead_letter_id"], &json["data"][0]["next"]),
             (&json!(id), &json!(word))
         );
+
         let table = dlq_list(&db, &["--limit", "1", "--columns", "next"])
             .expect_status(0)
             .stdout;
         screens.add_text(word, table.lines().nth(1).unwrap());
         tables.push_str(&table);
     }
+
     assert!(tables.contains("3h"), "{tables}");
 }
 
@@ -377,10 +404,12 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             .body(json!("not { json"))
             .id(id),
     ];
+
     let mut letters = Vec::new();
     for row in odd {
         letters.insert(0, db.insert(row).await);
     }
+
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope =
            '{{\"event_data\": \"{{\\\"n\\\": {forty}}}\", \"n\": {forty}}}'
@@ -389,9 +418,11 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
            5000000)) WHERE dead_letter_id = '{huge}'"
     ))
     .await;
+
     // The first one has the latest time, and the second the earliest.
     letters.rotate_right(1);
     assert_eq!(ids(&db, &[]), letters);
+
     for format in [
         &["-o", "json"][..],
         &["-o", "csv"],
@@ -405,12 +436,14 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             list.stdout.len() < 100_000,
             "a list holds no bodies and the beginning of errors: {format:?}"
         );
+
         let machine = format.first() == Some(&"-o");
         assert!(
             machine || !list.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
             "{format:?}"
         );
     }
+
     let all: Vec<String> = letters.iter().map(Uuid::to_string).collect();
     for args in [
         &["--payload", "-o", "json"][..],
@@ -427,11 +460,13 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             all.iter().all(|letter| show.stdout.contains(letter)),
             "{args:?}"
         );
+
         let machine = args.contains(&"json");
         assert!(
             machine || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']),
             "{args:?}"
         );
+
         let asked = args.first().is_some_and(|flag| *flag != "-o");
         assert_eq!(
             show.stdout.len() > 5_000_000,
@@ -439,6 +474,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
             "bodies only on request: {args:?}"
         );
     }
+
     let raw = Whizbang::new(&db)
         .args(["dlq", "show", &id.to_string(), "--raw", "-o", "json"])
         .run()
@@ -453,6 +489,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
         "{}",
         raw.stdout
     );
+
     let redacted = Whizbang::new(&db)
         .args(["dlq", "show", &id.to_string(), "--payload", "-o", "json"])
         .run()
@@ -474,6 +511,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
          UPDATE wh_dead_letters SET failure_reason = NULL WHERE dead_letter_id = '{odd}'"
     ))
     .await;
+
     let list = dlq_list(&db, &["-o", "json"]).expect_status(0);
     let data = list.json()["data"].clone();
     assert_eq!(
@@ -494,6 +532,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
             .contains("failure_reason"),
         "{data}"
     );
+
     for args in [["dlq", "show"], ["dlq", "due"]] {
         let mut show = Whizbang::new(&db).args(args);
         if args[1] == "show" {
@@ -519,6 +558,7 @@ async fn no_format_lets_an_error_control_the_terminal() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!"))
         .await;
+
     for format in ["table", "json", "ndjson", "csv"] {
         let list = Whizbang::new(&db).args(["dlq", "list", "--columns", "error", "-o", format]);
         let screen = list
@@ -532,6 +572,7 @@ async fn no_format_lets_an_error_control_the_terminal() {
             !screen.contains(['\u{9b}', '\u{1b}', '\u{202e}', '\r']),
             "{format}: {screen:?}"
         );
+
         if format == "ndjson" {
             let row: Value = serde_json::from_str(&screen).unwrap();
             assert_eq!(row["error"], "boom \u{9b}2J\u{1b}[31m\u{202e}\r!");
@@ -567,6 +608,7 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
             ))
             .await;
         }
+
         let service = if shared || billing {
             home
         } else {
@@ -574,12 +616,14 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
         };
         expected.insert(0, (json!(id), json!(service)));
     }
+
     let pairs = |output: Output| -> Vec<(Value, Value)> {
         let json = output.json();
         let rows = json["data"].as_array().unwrap().iter();
         rows.map(|row| (row["dead_letter_id"].clone(), row["service"].clone()))
             .collect()
     };
+
     dlq_list(&db, &[]).expect_status(2);
     for scope in [
         &["--all-schemas"][..],
@@ -587,6 +631,7 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
     ] {
         let all = dlq_list(&db, &[scope, &["-o", "json"]].concat()).expect_status(0);
         assert_eq!(pairs(all), expected, "{scope:?}");
+
         let mut paged = Vec::new();
         let mut after = None::<String>;
         loop {
@@ -594,6 +639,7 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
             if let Some(cursor) = &after {
                 args.extend(["--after", cursor]);
             }
+
             let page = dlq_list(&db, &args).expect_status(0);
             after = page.json()["page"]["next"].as_str().map(str::to_owned);
             paged.extend(pairs(page));
@@ -601,8 +647,10 @@ async fn several_services_are_merged_newest_first(db: TestDatabase) {
                 break;
             }
         }
+
         assert_eq!(paged, expected, "{scope:?}");
     }
+
     let one = dlq_list(&db, &["--schema", "orders_svc", "-o", "json"])
         .expect_status(0)
         .json();

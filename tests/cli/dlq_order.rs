@@ -59,6 +59,7 @@ async fn a_new_match_beyond_the_first_page_is_reported() {
     let db = TestDatabase::new(Era::C).await;
     let old = db.insert(DeadLetter::outbox().at("-2days")).await;
     db.insert(DeadLetter::outbox().status(2)).await;
+
     let watch = Whizbang::new(&db).args([
         "dlq",
         "list",
@@ -80,6 +81,7 @@ async fn a_new_match_beyond_the_first_page_is_reported() {
         "{}",
         output.stderr
     );
+
     watch.run().expect_status(0);
 }
 
@@ -93,6 +95,7 @@ async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabas
 
     watch.run().expect_status(12);
     assert_eq!(pages(&db, &[], None), json!(ids));
+
     ids.reverse();
     assert_eq!(pages(&db, &["--sort", "oldest"], None), json!(ids));
 }
@@ -124,6 +127,7 @@ async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
             .status(4),
     )
     .await;
+
     let newest = db.insert(DeadLetter::outbox().source(message)).await;
 
     let shown = Whizbang::new(&db)

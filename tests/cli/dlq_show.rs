@@ -51,6 +51,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
                 .column("recovered_at", recovered),
         )
         .await;
+
     let second = db
         .insert(
             DeadLetter::outbox()
@@ -61,10 +62,12 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
                 .status(2),
         )
         .await;
+
     db.insert(DeadLetter::outbox()).await;
     for id in [message, first, second] {
         let show = run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).expect_status(0);
         assert_eq!(show.json()["kind"], "dead-letter");
+
         let rows = data(&show);
         let ids: Vec<_> = rows
             .iter()
@@ -76,6 +79,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
             (&rows[0]["operator_actor"], &rows[0]["next"]),
             (&json!("ann@desk"), &json!("held"))
         );
+
         // From era E on the service holds what a newer one supersedes.
         assert_eq!(
             rows[1]["next"],
@@ -83,6 +87,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
         );
         assert_eq!(rows[0]["envelope"], Value::Null);
     }
+
     let table = run(&db, &["dlq", "show", &message.to_string()])
         .expect_status(0)
         .stdout;
@@ -106,6 +111,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
             .column("recovery_attempts", 1)
     };
     let mut outlooks = Vec::new();
+
     for (case, row) in [
         ("tries are left", letter(2)),
         ("no try is left", letter(5)),
@@ -121,6 +127,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
         screens.add_text(case, &outlook);
         outlooks.push(outlook);
     }
+
     assert!(
         outlooks[0].contains("1h"),
         "the wait between tries: {}",
@@ -138,12 +145,14 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
         )
         .await
         .to_string();
+
     db.execute(
         "UPDATE wh_dead_letters
          SET envelope = jsonb_set(envelope, '{event_data,total}',
            '1.500000000000000000000000000000000000000')",
     )
     .await;
+
     let show = |flag: &str| {
         let config = "[redact]\nkeys = [\"iban\"]\n";
         Whizbang::new(&db)
@@ -163,6 +172,7 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
             .stdout
             .contains("1.500000000000000000000000000000000000000")
     );
+
     let stored: String = db
         .scalar("SELECT envelope::text FROM wh_dead_letters")
         .await;
@@ -177,6 +187,7 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
             .stdout
             .contains("ann@example.com")
     );
+
     run(&db, &["dlq", "show", &id, "--payload", "--raw"]).expect_status(2);
 }
 
@@ -196,6 +207,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
         "{}",
         show.stderr
     );
+
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
@@ -212,8 +224,10 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
         )
     };
     assert_eq!(show()[0]["also_in"], Value::Null);
+
     add_billing_service(&db).await;
     let source = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
+
     // Era B keeps them in public; a migrated neighbour has its own copy (facts §0).
     let copy = if db.era() == Era::B {
         BILLING
@@ -226,11 +240,13 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
          UPDATE {copy}.wh_dead_letters SET recovered_at = now()"
     ))
     .await;
+
     let own = show();
     assert_eq!(
         (own.len(), &own[0]["also_in"]),
         (1, &json!([format!("{copy} (recovered)")]))
     );
+
     let (role, url) = db.create_role().await;
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA orders_svc TO {role};
@@ -238,6 +254,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
          GRANT SELECT ON {source} TO {role}; REVOKE ALL ON {copy}.wh_dead_letters FROM PUBLIC"
     ))
     .await;
+
     let closed = Whizbang::new(&db)
         .env("WHIZBANG_DATABASE_URL", url)
         .args(["dlq", "show", &id, "--schema", "orders_svc"])
@@ -253,6 +270,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
         .insert(letter().column("next_recovery_at", time("2h")).reason(2))
         .await;
     let once = db.insert(letter().at("-2h").reason(5)).await;
+
     let overdue = db
         .insert(
             letter()
@@ -261,6 +279,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
                 .reason(4),
         )
         .await;
+
     let began = db.insert(letter().at("-30m").status(1)).await;
     for row in [
         letter().status(2),
@@ -271,6 +290,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     ] {
         db.insert(row).await;
     }
+
     let due = run(&db, &["dlq", "due", "-o", "json"]).expect_status(0);
     let rows: Vec<_> = data(&due)
         .iter()
@@ -282,22 +302,27 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
             )
         })
         .collect();
+
     let mut expected = vec![
         (json!(once), json!("recover"), json!("1 of 1")),
         (json!(overdue), json!("hold"), Value::Null),
         (json!(began), json!("nothing"), Value::Null),
         (json!(later), json!("recover"), json!("1 of 3")),
     ];
+
     if db.era() >= Era::E {
         // Its message waits in its queue.
         expected.remove(2);
     }
+
     assert_eq!(rows, expected);
+
     // The same rows as the service's own function fetches, once their time has come.
     let fetched: i64 = db
         .scalar("SELECT count(*) FROM fetch_dead_letters_due(now() + interval '1 day', 100)")
         .await;
     assert_eq!(fetched, 4);
+
     let table = run(&db, &["dlq", "due"]).expect_status(0);
     screens.add_text("stderr", &table.stderr);
     assert!(table.stderr.contains("10m"), "{}", table.stderr);
@@ -314,6 +339,7 @@ async fn due_pages_by_time(db: TestDatabase) {
         let row = DeadLetter::inbox().column("next_recovery_at", time(&format!("{minutes}m")));
         expected.push((minutes, db.insert(row).await));
     }
+
     expected.sort();
     let mut seen = Vec::new();
     let mut after = None::<String>;
@@ -322,6 +348,7 @@ async fn due_pages_by_time(db: TestDatabase) {
         if let Some(cursor) = &after {
             args.extend(["--after", cursor]);
         }
+
         let page = run(&db, &args).expect_status(0);
         seen.extend(data(&page).iter().map(|row| row["dead_letter_id"].clone()));
         after = page.json()["page"]["next"].as_str().map(str::to_owned);
@@ -329,6 +356,7 @@ async fn due_pages_by_time(db: TestDatabase) {
             break;
         }
     }
+
     assert_eq!(
         seen,
         expected.iter().map(|(_, id)| json!(id)).collect::<Vec<_>>()
@@ -347,6 +375,7 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
         .expect_status(0)
         .stdout;
     assert_eq!(listed, format!("{at_once}\n{never}\n"));
+
     // An infinite due time means never. An infinite time of a past event is not reworded.
     let columns = ["--columns", "due_at,dead_lettered_at"];
     let table = run(&db, &[&["dlq", "due"], &columns[..]].concat())
@@ -370,6 +399,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
                 .message_type("Shop.Bill, Shop"),
         )
         .await;
+
     let other = db.insert(DeadLetter::inbox().status(1).at("-10m")).await;
     let due = |args: &[&str]| -> Vec<String> {
         let output = run(&db, &[&["dlq", "due", "-o", "ids"], args].concat()).expect_status(0);
@@ -377,6 +407,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     };
     let listed = run(&db, &["dlq", "list", "--table", "outbox", "-o", "json"]);
     let signature = data(&listed)[0]["signature"].as_str().unwrap().to_owned();
+
     for filter in [
         ["--table", "outbox"],
         ["--failure-reason", "throttled"],
@@ -390,12 +421,14 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     ] {
         assert_eq!(due(&filter), [wanted.to_string()], "{filter:?}");
     }
+
     let began = if db.era() >= Era::E {
         vec![]
     } else {
         vec![other.to_string()]
     };
     assert_eq!(due(&["--status", "recovering"]), began);
+
     let never = run(&db, &["dlq", "due", "--status", "held"]).expect_status(2);
     screens.add(&never);
 }
@@ -410,8 +443,10 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
         (&due[0]["what"], &due[0]["attempt"]),
         (&json!("unknown"), &Value::Null)
     );
+
     let outlook = due[0]["outlook"].as_str().unwrap();
     screens.add_text("outlook", outlook);
+
     // The service itself does not, and before era E it leaves it recovering.
     let recovered: bool = db
         .scalar(&format!("SELECT recover_dead_letter('{id}')"))
@@ -430,14 +465,17 @@ async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
         let row = DeadLetter::inbox().column("next_recovery_at", time(&format!("{minutes}m")));
         due.push(db.insert(row).await);
     }
+
     db.execute(&format!(
         "ALTER TABLE wh_dead_letters ALTER failure_reason DROP NOT NULL;
          UPDATE wh_dead_letters SET failure_reason = NULL WHERE dead_letter_id = '{}'",
         due[1]
     ))
     .await;
+
     let first = run(&db, &["dlq", "due", "--limit", "2", "-o", "json"]).expect_status(0);
     assert_eq!(data(&first)[1]["dead_letter_id"], json!(due[1]));
+
     let cursor = first.json()["page"]["next"].as_str().unwrap().to_owned();
     let last = run(&db, &["dlq", "due", "--after", &cursor, "-o", "ids"]).expect_status(0);
     assert_eq!(last.stdout.trim(), due[2].to_string());
@@ -449,6 +487,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
         db.insert(DeadLetter::outbox().stream(stream).reason(8).at("-2h"))
             .await;
     }
+
     let recovered = DeadLetter::inbox()
         .status(3)
         .column("recovered_at", time("0s"))
@@ -460,6 +499,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
             .at("-10m"),
     )
     .await;
+
     let stream = stream.to_string();
     for (by, first, second) in [
         ("reason", "throttled", "reason-42"),
@@ -484,6 +524,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
         );
         assert!(rows[0].get("bar").is_none());
     }
+
     let most = run(
         &db,
         &[
@@ -506,6 +547,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
         most.json()["summary"],
         json!({"by": "stream", "groups": 2, "total": 4})
     );
+
     let ages = data(&run(&db, &["dlq", "histogram", "--by", "age", "-o", "json"]).expect_status(0));
     let ages: Vec<_> = ages
         .iter()
@@ -518,6 +560,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
             (json!("1h to 6h"), json!(3))
         ]
     );
+
     // The flags are those of the list.
     let filtered = run(
         &db,
@@ -525,13 +568,16 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     )
     .expect_status(0);
     assert_eq!(filtered.json()["summary"]["total"], 1);
+
     run(
         &db,
         &["dlq", "histogram", "--status", "held", "--fail-if-empty"],
     )
     .expect_status(4);
+
     let odd = run(&db, &["dlq", "histogram", "--by", "colour"]).expect_status(2);
     assert!(odd.stderr.contains("generation"), "{}", odd.stderr);
+
     // Era B: one table for all services is counted once.
     add_billing_service(&db).await;
     let all = run(&db, &["dlq", "histogram", "--all-schemas", "-o", "json"]).expect_status(0);
@@ -560,6 +606,7 @@ async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) 
         );
         db.insert(DeadLetter::inbox().error(&error)).await;
     }
+
     db.insert(DeadLetter::inbox().column("error_text", Value::Null))
         .await;
     let rows = data(
@@ -573,6 +620,7 @@ async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) 
         (&rows[0]["count"], &rows[1]["count"], &rows[1]["group"]),
         (&json!(2), &json!(1), &Value::Null)
     );
+
     let signature = rows[0]["group"].as_str().unwrap();
     assert!(
         rows[0]["example"]
@@ -580,12 +628,14 @@ async fn a_histogram_by_signature_brings_like_errors_together(db: TestDatabase) 
             .unwrap()
             .starts_with("System.InvalidOperationException: no invoice <")
     );
+
     let list = run(
         &db,
         &["dlq", "list", "--signature", signature, "-o", "json"],
     )
     .expect_status(0);
     assert_eq!(data(&list).len(), 2);
+
     let by_reason = run(
         &db,
         &["dlq", "histogram", "--signature", signature, "-o", "json"],

@@ -52,6 +52,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
             .all(|finding| finding["status"] != "problem"),
         "{findings:#?}"
     );
+
     for check in [
         "server",
         "tls",
@@ -66,6 +67,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
     ] {
         assert_eq!(status(&findings, check), "ok", "{check}: {findings:#?}");
     }
+
     let era = finding(&findings, "era")["finding"]
         .as_str()
         .unwrap()
@@ -78,6 +80,7 @@ async fn a_healthy_service_has_no_problem(db: TestDatabase) {
 async fn what_waits_for_the_stamper_is_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     assert_eq!(status(&doctor(&db, &db.url()), "outbox-sequence"), "ok");
+
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(
@@ -86,6 +89,7 @@ async fn what_waits_for_the_stamper_is_named() {
             .column("commit_sequence", Value::Null),
     )
     .await;
+
     db.insert(
         Row::outbox()
             .id(event)
@@ -94,6 +98,7 @@ async fn what_waits_for_the_stamper_is_named() {
             .column("sequence_hold_until", time("1h")),
     )
     .await;
+
     let findings = doctor(&db, &db.url());
     let found = finding(&findings, "outbox-sequence");
     assert!(
@@ -123,6 +128,7 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
          LANGUAGE sql AS ''"
     ))
     .await;
+
     let found = finding(&doctor(&db, &db.url()), "functions");
     assert_eq!(found["status"], "problem");
     assert!(
@@ -152,6 +158,7 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
             .to_string()
             .contains("whizbang migrate grants")
     );
+
     // The service without its instances and our schema.
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
@@ -159,9 +166,11 @@ async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
          REVOKE SELECT ON {SCHEMA}.wh_service_instances FROM {role}"
     ))
     .await;
+
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "instances"), "problem");
     assert_eq!(status(&findings, "functions"), "ok");
+
     let missing = findings
         .iter()
         .find(|finding| finding["check"] == "privileges" && finding["status"] == "warning");
@@ -189,9 +198,11 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
         db.era() < Era::D,
         "{statements:?}"
     );
+
     for statement in &statements {
         db.execute(statement).await;
     }
+
     assert_eq!(missing(doctor(&db, &db.url())), Vec::<String>::new());
 }
 
@@ -203,14 +214,17 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
         "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
     ))
     .await;
+
     let id = db.insert(DeadLetter::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "twin-dead-letters"), "ok");
+
     db.execute(&format!(
         "INSERT INTO public.wh_dead_letters SELECT * FROM {SCHEMA}.wh_dead_letters \
          WHERE dead_letter_id = '{id}'"
     ))
     .await;
+
     let found = finding(&doctor(&db, &db.url()), "twin-dead-letters");
     assert_eq!(found["status"], "warning");
     screens.add_text("finding", &found["finding"]);
@@ -222,17 +236,22 @@ async fn inbox_rows_without_state_row_are_a_problem() {
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "inbox-state"), "ok");
+
     let id = db.insert(Row::inbox().at("-2h").without_state()).await;
     let found = finding(&doctor(&db, &db.url()), "inbox-state");
     assert_eq!(found["status"], "problem");
+
     let text = found["finding"].as_str().unwrap();
     assert!(text.contains(&id.to_string()), "{text}");
     screens.add_text("one row", text);
+
     for _ in 0..5 {
         db.insert(Row::inbox().without_state()).await;
     }
+
     let found = finding(&doctor(&db, &db.url()), "inbox-state");
     screens.add_text("six rows", &found["finding"]);
+
     // No list leads to such a row, so the command that mends it is printed whole.
     let command = found["remedies"]
         .as_array()
@@ -242,6 +261,7 @@ async fn inbox_rows_without_state_row_are_a_problem() {
         .as_str()
         .unwrap()
         .to_owned();
+
     let words = command
         .strip_prefix("whizbang ")
         .unwrap()
@@ -274,6 +294,7 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     );
     assert_eq!(status(&findings, "role"), "ok");
     assert_eq!(status(&doctor(&db, &db.url()), "role"), "warning");
+
     let plain = format!(
         "{}?sslmode=disable",
         db.tcp_url().split('?').next().unwrap()
@@ -300,8 +321,10 @@ async fn every_service_of_the_database_is_checked() {
          KEY)",
     )
     .await;
+
     let findings = doctor(&db, &db.url());
     assert_eq!(status(&findings, "services"), "note");
+
     for service in [SCHEMA, "billing_svc"] {
         assert!(
             findings

@@ -40,6 +40,7 @@ fn edit(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Whizbang {
         "-o",
         "json",
     ];
+
     Whizbang::new(db)
         .args(fixed)
         .args([id.to_string()])
@@ -75,6 +76,7 @@ async fn row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
     } else {
         String::new()
     };
+
     db.scalar(&format!(
         "SELECT to_jsonb(r){state} FROM {table} AS r WHERE r.message_id = '{message}'"
     ))
@@ -109,6 +111,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
         if db.era() >= Era::E && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
+
         // Three cases: promoted by us (all columns come back), known only from its dead letter, and
         // with a stored event.
         for (promoted, stored) in [(true, false), (false, false), (false, true)] {
@@ -119,6 +122,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 if stored {
                     db.insert(Row::stored_event(stream, 1).id(message)).await;
                 }
+
                 letters.push(if promoted {
                     db.insert(table.row().stream(stream).id(message).status(3).at("-1h"))
                         .await;
@@ -132,6 +136,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                         "-o",
                         "json",
                     ];
+
                     let output = Whizbang::new(db)
                         .args(words)
                         .args([message.to_string()])
@@ -143,12 +148,14 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                         .await
                 });
             }
+
             let output = send(
                 &db,
                 letters[0],
                 r#"{"sku": "B-2"}"#,
                 &[OUT_OF_ORDER, "--allow-lossy"],
             );
+
             if stored && db.era() >= Era::E {
                 // The service would store the new message as another event.
                 assert_eq!(
@@ -157,6 +164,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 );
                 continue;
             }
+
             let new = new_message(&output.expect_status(0));
             let replay = [
                 "replay",
@@ -166,20 +174,25 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 OUT_OF_ORDER,
                 "--allow-lossy",
             ];
+
             Whizbang::new(&other)
                 .args(replay)
                 .args([letters[1].to_string()])
                 .run()
                 .expect_status(0);
+
             let mut ours = row(&db, table.name(), new).await;
             let theirs = row(&other, table.name(), message).await;
             assert_eq!(ours["event_data"]["p"], json!({"sku": "B-2"}));
             assert_eq!(ours["status"], theirs["status"].as_i64().unwrap() & !6);
+
             ours["status"] = theirs["status"].clone();
+
             // Each database is a service of its own.
             if let Some(service) = theirs.get("source_service_id") {
                 ours["source_service_id"] = service.clone();
             }
+
             let mut differences = differing(&ours, &theirs);
             // Nothing came back: the old dead letter is given up, and the new message is one of its
             // own.
@@ -192,15 +205,18 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
                 ["event_data", "message_id"],
                 "{table:?} {promoted} {stored}"
             );
+
             let old: i64 = db
                 .scalar(&format!(
                     "SELECT count(*) FROM {} WHERE message_id = '{message}'",
                     table.name()
                 ))
                 .await;
+
             assert_eq!(old, 0);
         }
     }
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -214,6 +230,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
     let new = new_message(&output);
     let after = letter(&db, id).await;
+
     let changed = [
         "operator_actor",
         "operator_disposition",
@@ -229,6 +246,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         "warnings",
         format!("{:#}", output.json()["data"][0]["warnings"]),
     );
+
     let notes = after["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&new.to_string()), "{notes}");
     screens.add_text("notes", notes);
@@ -238,6 +256,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         1,
         "nothing is left of the making"
     );
+
     let image: Value = db
         .scalar("SELECT before FROM whizbang_operator.items")
         .await;
@@ -248,6 +267,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         (&json!(new), &json!({"sku": "B-2"}))
     );
     assert_eq!(made["supersedes_message_id"], before["source_id"]);
+
     let operation = output.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -261,11 +281,13 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         "{}",
         shown.stdout
     );
+
     // It is found by the new message too, also where nothing else is left of that.
     let listed = Whizbang::new(&db)
         .args(["audit", "list", "--target", &new.to_string(), "-o", "ids"])
         .run();
     assert_eq!(listed.expect_status(0).stdout.trim(), operation);
+
     for _ in 0..2 {
         let shown = Whizbang::new(&db)
             .args(["message", "show", &new.to_string()])
@@ -274,6 +296,7 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
         assert!(shown.stdout.contains(&operation), "{}", shown.stdout);
         db.execute("DELETE FROM wh_outbox").await;
     }
+
     // It is done once.
     send(&db, id, r#"{"sku": "C-3"}"#, &[OUT_OF_ORDER]).expect_status(6);
 }
@@ -285,6 +308,7 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
         "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data}}', '{body}')"
     ))
     .await;
+
     let edited = body.replace("1200", "12000");
     let output = send(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
     let mut lines = output.stderr.lines();
@@ -292,11 +316,13 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
         line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000")
     };
     assert!(lines.any(both), "{}", output.stderr);
+
     let same: bool = db
         .scalar(&format!(
             "SELECT event_data::text = '{edited}'::jsonb::text FROM wh_outbox"
         ))
         .await;
+
     assert!(same);
 }
 
@@ -324,9 +350,11 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
         let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
         screens.add_text(&format!("body '{body}'"), &output.stderr);
     }
+
     edit(&db, id, &["--body", "/nowhere/body.json", "--yes"])
         .run()
         .expect_status(2);
+
     let output = edit(&db, id, &["--yes"]).run().expect_status(2);
     assert!(output.stderr.contains("--body FILE"), "{}", output.stderr);
     assert_eq!(
@@ -334,12 +362,15 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
             .await,
         0
     );
+
     let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
     screens.add_text("an envelope without its id", &output.stderr);
+
     // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
     let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
     let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
     assert!(body["p"].is_null() && !body["h"].is_null(), "{body}");
+
     let bare = db
         .insert(DeadLetter::outbox().body(json!({"sku": "A-1"})))
         .await;
@@ -360,12 +391,14 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     let event = Uuid::now_v7();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let projection = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
     let waiting = Row::outbox();
     let back = db.insert(DeadLetter::outbox().source(waiting.key())).await;
     db.insert(waiting).await;
+
     let given_up = db.insert(DeadLetter::outbox().status(4)).await;
     let recovered = db
         .insert(
@@ -374,13 +407,16 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
                 .column("recovered_at", "2026-01-01T00:00:00Z"),
         )
         .await;
+
     let message = Uuid::now_v7();
     db.insert(DeadLetter::alone().source(message).at("-2h"))
         .await;
+
     let newer = db
         .insert(DeadLetter::alone().source(message).at("-1h"))
         .await;
     let before = db.checksum_wh_tables().await;
+
     let refusals = [
         (projection, "no-body"),
         (back, "already-back"),
@@ -389,11 +425,14 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
         (newer, "older-incarnations"),
         (Uuid::now_v7(), "not-found"),
     ];
+
     for (id, code) in refusals {
         let output = send(&db, id, "{}", &[OUT_OF_ORDER]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], code, "{output:?}");
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     send(
         &db,
         given_up,
@@ -401,6 +440,7 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
         &[OUT_OF_ORDER, "--allow-lossy", "--override-disposition"],
     )
     .expect_status(0);
+
     send(
         &db,
         newer,
@@ -408,6 +448,7 @@ async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
         &["--supersede-older", "--again", "--allow-lossy"],
     )
     .expect_status(0);
+
     let open: i64 = db
         .scalar(&format!(
             "SELECT count(*) FROM wh_dead_letters \
@@ -427,8 +468,10 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
     )
     .await;
     terminal.send("y\r");
+
     let output = terminal.finish();
     assert_eq!(output.status, 6, "{}", output.stdout);
+
     let rows: i64 = db
         .scalar("SELECT (SELECT count(*) FROM wh_outbox) + (SELECT count(*) FROM wh_dead_letters)")
         .await;
@@ -482,15 +525,20 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
         terminal.expect("sku: ");
         terminal.expect("edit 1 of 1?");
         terminal.send(&format!("{answer}\r"));
+
         let output = terminal.finish();
         assert_eq!(output.status, status, "{}", output.stdout);
+
         let read = |name: &str| std::fs::read_to_string(editor.path().join(name)).unwrap();
         assert_eq!(read("modes"), "600\n700\n");
+
         let seen: Value = serde_json::from_str(&read("seen")).unwrap();
         assert_eq!(seen, letter(&db, id).await["envelope"]["event_data"]);
         assert!(read("seen").lines().count() > 1, "laid out");
+
         // The draft is gone.
         assert_eq!(std::fs::read_dir(editor.path()).unwrap().count(), 3);
+
         let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
         assert_eq!(waiting, i64::from(status == 0));
     }
@@ -506,13 +554,16 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
         terminal.expect("the body is not valid JSON");
         terminal.expect("edit it again?");
         terminal.send(if again { "y" } else { "n" });
+
         if again {
             terminal.expect("edit 1 of 1?");
             terminal.send("y\r");
         }
+
         let output = terminal.finish();
         assert_eq!(output.status, status, "{}", output.stdout);
     }
+
     // An editor that fails changes nothing.
     let other = db.insert(DeadLetter::outbox()).await;
     let output = on_terminal(&db, other, &editor("exit 3"))

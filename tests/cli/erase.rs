@@ -29,6 +29,7 @@ async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
         db.insert(Row::outbox().stream(stream).body(body.clone()))
             .await,
     );
+
     for _ in 0..2 {
         db.insert(
             DeadLetter::outbox()
@@ -39,6 +40,7 @@ async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
         )
         .await;
     }
+
     stream
 }
 
@@ -57,6 +59,7 @@ fn doctor(db: &TestDatabase) -> Value {
         .expect_status(0)
         .json();
     let findings = report["data"].as_array().unwrap();
+
     findings
         .iter()
         .find(|finding| finding["check"] == "purged-streams")
@@ -75,6 +78,7 @@ fn plan(db: &TestDatabase, stream: Uuid) -> String {
         "-o",
         "json",
     ];
+
     operation(Whizbang::new(db).args(words).run())
 }
 
@@ -94,11 +98,13 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
     )
     .expect_status(0);
     assert_eq!(doctor(&db), "ok");
+
     purge_stream(&db, purged).await;
     assert_eq!(doctor(&db), "warning");
 
     change(&db, &["stream", "erase", "--all", "--dry-run"]).expect_status(0);
     assert_eq!(copies_of(&db, "Lovelace").await, 4);
+
     let erased = done(&db, &["stream", "erase", "--all"]);
     assert_eq!(erased["after"], json!({"dead_letters": 1, "saved_rows": 3}));
     assert_eq!(
@@ -109,6 +115,7 @@ async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatab
         (0, 4)
     );
     assert_eq!(doctor(&db), "ok");
+
     verify(&db);
 
     let again = change(&db, &["stream", "erase", &purged.to_string()]).expect_status(6);
@@ -167,6 +174,7 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
         "{}",
         refused.stdout
     );
+
     done(&db, &["stream", "erase", "--all"]);
 
     assert_eq!(copies_of(&db, "AggregateId").await, 0);

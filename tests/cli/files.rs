@@ -38,6 +38,7 @@ async fn links_are_followed_and_pipes_are_left_alone() {
         fs::create_dir(program.home().join("sub")).unwrap();
         symlink("sub/link", &out).unwrap();
         symlink("real", &link).unwrap();
+
         // The target is missing in the first round, and empty in the second.
         for _ in 0..2 {
             program.run().expect_status(0);
@@ -47,6 +48,7 @@ async fn links_are_followed_and_pipes_are_left_alone() {
             );
             fs::write(&real, "").unwrap();
         }
+
         fs::remove_file(&real).unwrap();
         mkfifo(&real, Mode::S_IRWXU).unwrap();
         program.run().expect_status(74);
@@ -134,6 +136,7 @@ async fn sigterm_stops_a_read_that_began_after_connecting() {
     ]);
     let pipe = program.home().join("pipe");
     mkfifo(&pipe, Mode::S_IRWXU).unwrap();
+
     let running = program.spawn();
     // This is more than a pipe holds, so whizbang is reading once it has been written.
     let (written, wait) = std::sync::mpsc::channel();
@@ -142,6 +145,7 @@ async fn sigterm_stops_a_read_that_began_after_connecting() {
         writer.write_all(&vec![b' '; 2 * MIB]).unwrap();
         written.send(writer).unwrap();
     });
+
     let _still_open = wait
         .recv_timeout(std::time::Duration::from_secs(90))
         .unwrap();

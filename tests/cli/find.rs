@@ -58,6 +58,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     db.insert(Row::inbox().body(order("SO-77")).parked()).await;
     db.insert(Row::perspective_event().failed("SO-77 is not known"))
         .await;
+
     for _ in 0..2 {
         db.insert(DeadLetter::outbox().column(
             "envelope",
@@ -65,6 +66,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
         ))
         .await;
     }
+
     db.insert(DeadLetter::outbox().error("order so-77 was refused"))
         .await;
     let rows = found(&db, &["so-77"]);
@@ -85,6 +87,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     );
 
     screens.add(&run(&db, &["find", "no", "such", "order"]).expect_status(0));
+
     let late = run(&db, &["find", "so-77", "--within", "0s"]).expect_status(0);
     assert!(
         late.stderr
@@ -118,24 +121,29 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
     let envelope = |number: &str| json!({"event_data": order(number), "metadata": {}});
     db.insert(DeadLetter::alone().column("envelope", envelope("A 1")))
         .await;
+
     for _ in 0..2 {
         db.insert(DeadLetter::alone().column("envelope", envelope("A 2")))
             .await;
     }
+
     db.insert(
         DeadLetter::alone()
             .status(4)
             .column("envelope", envelope("A 3")),
     )
     .await;
+
     db.insert(DeadLetter::alone().error("it's 50% of a_b"))
         .await;
     db.insert(Row::outbox().body(order("A 4"))).await;
     db.insert(Row::stored_event(Uuid::now_v7(), 1).body(json!({"number": "A 5"})))
         .await;
+
     for text in ["a 1", "a 2", "a 3", "A 4", "a 5", "It's 50%"] {
         let rows = found(&db, &[text]);
         assert_eq!(rows.len(), 1, "{text}: {rows:?}");
+
         let next = rows[0]["next"]
             .as_array()
             .unwrap()
@@ -148,6 +156,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
             ["a 1", "a 2", "It's 50%"].contains(&text),
             "{text}: {commands:?}"
         );
+
         for command in commands {
             let line = command.replace("--reason '..'", "--reason test --yes");
             let words = shell(&line);
@@ -177,12 +186,14 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
                 .parked(),
         )
         .await;
+
     for _ in 0..2 {
         db.insert(Row::outbox().stream(stream).body(order("SO-7")))
             .await;
         db.insert(Row::inbox().stream(stream).body(order("SO-7")))
             .await;
     }
+
     for text in ["SO-7", "so-"] {
         let rows = found(&db, &[text]);
         let next: Vec<&str> = rows[0]["next"]
@@ -192,6 +203,7 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
             .filter_map(Value::as_str)
             .collect();
         screens.add_text(text, next[0]);
+
         let command = next
             .iter()
             .find(|line| line.starts_with("whizbang "))
@@ -220,6 +232,7 @@ fn shell(line: &str) -> Vec<String> {
             c => words.last_mut().unwrap().push(c),
         }
     }
+
     words
 }
 
@@ -235,6 +248,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
                 .to_string(),
         );
     }
+
     let event = db
         .insert(Row::stored_event(Uuid::now_v7(), 1).scope(json!({"t": "zeta"})))
         .await;
@@ -245,12 +259,14 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
     );
     db.insert(DeadLetter::outbox()).await;
     letters.sort();
+
     for condition in ["scope.t=zeta", "scope.tenantId=zeta", "t=zeta"] {
         let list = run(&db, &["dlq", "list", "--where", condition, "-o", "ids"]).expect_status(0);
         let mut ids: Vec<&str> = list.stdout.lines().collect();
         ids.sort_unstable();
         assert_eq!(ids, letters, "{condition}");
     }
+
     let by = run(&db, &["dlq", "histogram", "--by", "tenant", "-o", "json"])
         .expect_status(0)
         .json();
@@ -262,6 +278,7 @@ async fn a_dead_letter_is_found_by_its_tenant(db: TestDatabase) {
         (&by["data"][1]["group"], &by["data"][1]["count"]),
         (&json!("acme"), &json!(1))
     );
+
     let list = run(&db, &["dlq", "list", "--columns", "tenant", "-o", "csv"]).expect_status(0);
     assert_eq!(list.stdout.matches("zeta").count(), 3, "{}", list.stdout);
 }
@@ -277,10 +294,12 @@ async fn a_text_is_found_behind_many_rows_that_lack_it() {
          SELECT gen_random_uuid(), 'Shop.Order', '{}', '{}' FROM generate_series(1, 3000)",
     )
     .await;
+
     let report = run(&db, &["find", "SO-77", "--within", "5m", "-o", "json"])
         .expect_status(0)
         .json();
     assert_eq!(report["data"][0]["id"], json!(oldest));
+
     let outbox = report["summary"]["searched"]
         .as_array()
         .unwrap()
@@ -301,6 +320,7 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
                 .scope(json!({"t": "zeta"}))
                 .scheduled_in("4m")
         };
+
         let worst = db
             .insert(
                 of_tenant()
@@ -309,9 +329,11 @@ async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
                     .at("-1h"),
             )
             .await;
+
         for _ in 0..4 {
             db.insert(of_tenant().failed("timeout").attempts(1)).await;
         }
+
         let rows = found(&db, &["zeta"]);
         let mut next = rows[0]["next"]
             .as_array()

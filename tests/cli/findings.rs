@@ -79,6 +79,7 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     capture(&db, "s-2", 1).await;
+
     let counts = |output: &Output| {
         let line = output.json()["data"][0].clone();
         ["opened", "reopened", "closed", "resolved"].map(|key| line[key].as_i64().unwrap())
@@ -94,13 +95,16 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
         ),
         (1, 0)
     );
+
     capture(&db, "s-1", 1).await;
     capture(&db, "s-2", 2).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [1, 0, 1, 0]);
     assert_eq!(states(&db), ["s-1 closed 2 0", "s-2 open 1 0"]);
+
     capture(&db, "s-1", 3).await;
     assert_eq!(counts(&check(&db).expect_status(1)), [0, 1, 0, 0]);
     assert_eq!(states(&db), ["s-1 open 3 1", "s-2 open 2 0"]);
+
     let shown = whizbang(&db, &["finding", "show", "s-1", "-o", "json"])
         .run()
         .expect_status(0)
@@ -116,6 +120,7 @@ async fn a_finding_is_opened_once_closed_and_opened_again() {
             )
         })
         .collect();
+
     let expected = [("opened", "2"), ("closed", "2"), ("reopened", "3")];
     assert_eq!(
         history,
@@ -133,6 +138,7 @@ async fn checks_at_the_same_moment_open_one_finding() {
     for saga in 0..40 {
         capture(&db, &format!("s-{saga}"), 2).await;
     }
+
     let running: Vec<_> = (0..4)
         .map(|_| whizbang(&db, &["invariant", "check", "double-capture", "-o", "json"]))
         .map(|program| (program.spawn(), program))
@@ -143,6 +149,7 @@ async fn checks_at_the_same_moment_open_one_finding() {
         assert_eq!(output.status, 1, "{output:#?}");
         opened += output.json()["data"][0]["opened"].as_i64().unwrap();
     }
+
     assert_eq!((opened, list(&db, &[]).len()), (40, 40));
     assert!(
         list(&db, &[])
@@ -160,12 +167,14 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
         .await;
     check(&db).expect_status(3);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
+
     db.execute(&format!(
         "CREATE VIEW {SCHEMA}.captures AS SELECT a.* FROM {SCHEMA}.away AS a, pg_sleep(60)"
     ))
     .await;
     check(&db).expect_status(3);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
+
     // More violations than the read limit: the unread ones must not count as gone.
     db.execute(&format!(
         "DROP VIEW {SCHEMA}.captures;
@@ -174,8 +183,10 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
                FROM generate_series(1, 12000) AS g"
     ))
     .await;
+
     let output = check(&db).expect_status(1);
     assert_eq!(output.json()["data"][0]["complete"], false);
+
     let state: String = db
         .scalar("SELECT state FROM whizbang_operator.findings WHERE key = 's-1'")
         .await;
@@ -192,6 +203,7 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
     capture(&db, "s-1", 1).await;
     check(&db).expect_status(0);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
+
     db.execute("UPDATE whizbang_operator.findings SET state = 'closed'")
         .await;
     capture(&db, "s-1", 2).await;
@@ -205,6 +217,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
+
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
     let resolve = |args: &[&str]| {
         let fixed = ["finding", "resolve", &id, "--reason", "r", "-o", "json"];
@@ -215,6 +228,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     resolve(&["--evidence", "x"]).expect_status(5);
     resolve(&["--evidence", "refund 4711 booked", "--dry-run"]).expect_status(0);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
+
     let done =
         resolve(&["--evidence", "refund 4711 booked", "--yes", "--break-glass"]).expect_status(0);
     let operation = done.json()["summary"]["operation_id"]
@@ -222,10 +236,12 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
         .unwrap()
         .to_owned();
     screens.add_text("warning", &done.json()["data"][0]["warnings"][0]);
+
     let finding = list(&db, &["--state", "resolved"]).remove(0);
     assert_eq!(finding["evidence"], "refund 4711 booked");
     assert_eq!(finding["operation_id"], operation.as_str());
     assert_eq!(finding["needs_approval"], true);
+
     resolve(&["--evidence", "again", "--yes"]).expect_status(6);
 
     let record = whizbang(&db, &["audit", "show", &operation, "-o", "json"])
@@ -233,6 +249,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
         .expect_status(0)
         .json();
     assert_eq!(record["data"][0]["action"], "resolve");
+
     whizbang(&db, &["audit", "verify"]).run().expect_status(0);
 
     let same = check(&db).expect_status(0).json();
@@ -240,6 +257,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
         (&same["data"][0]["verdict"], &same["data"][0]["resolved"]),
         (&json!("violated"), &json!(1))
     );
+
     capture(&db, "s-1", 3).await;
     let other = check(&db).expect_status(1).json();
     assert_eq!(other["data"][0]["reopened"], 1);
@@ -251,6 +269,7 @@ async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
+
     let resolve = [
         "finding",
         "resolve",
@@ -262,6 +281,7 @@ async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
         "--yes",
         "--break-glass",
     ];
+
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
     whizbang(
         &db,
@@ -269,8 +289,10 @@ async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
     )
     .run()
     .expect_status(0);
+
     capture(&db, "s-1", 1).await;
     assert_eq!(check(&db).expect_status(0).json()["data"][0]["closed"], 1);
+
     // A new capture, although its details match the earlier one.
     capture(&db, "s-1", 2).await;
     assert_eq!(check(&db).expect_status(1).json()["data"][0]["reopened"], 1);
@@ -284,6 +306,7 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
     check(&db).expect_status(1);
     capture(&db, "s-1", 1).await;
     check(&db).expect_status(0);
+
     let id = list(&db, &["--state", "closed"])[0]["finding_id"]
         .as_str()
         .unwrap()
@@ -301,6 +324,7 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
             "-o",
             "json",
         ];
+
         whizbang(&db, &args).run().expect_status(6).json()
     };
     assert_eq!(resolve(&id)["data"][0]["code"], "closed");
@@ -308,6 +332,7 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
         resolve("0198c9a4-0000-7000-8000-000000000001")["data"][0]["code"],
         "not-found"
     );
+
     whizbang(&db, &["finding", "show", &id, "nonsense"])
         .run()
         .expect_status(3);
@@ -323,11 +348,13 @@ async fn findings_are_filtered_and_paged() {
         capture(&db, saga, 2).await;
         check(&db).expect_status(1);
     }
+
     db.insert(crate::support::row::Row::outbox().attempts(11))
         .await;
     whizbang(&db, &["invariant", "check", "past-cap-without-error"])
         .run()
         .expect_status(1);
+
     let sagas = |args: &[&str]| {
         list(&db, args)
             .iter()
@@ -344,6 +371,7 @@ async fn findings_are_filtered_and_paged() {
         ["s-3", "s-2", "s-1"]
     );
     assert_eq!(sagas(&["--state", "closed"]), Vec::<String>::new());
+
     let page = whizbang(&db, &["finding", "list", "--limit", "3", "-o", "json"])
         .run()
         .expect_status(0)
@@ -362,11 +390,13 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .run()
         .expect_status(1);
     assert_eq!(states(&db), Vec::<String>::new());
+
     let (role, url) = db.create_role().await;
     let grants = migrate(&db, &["grants", "--role", &role, "--read-only"]).expect_status(0);
     psql(&db, &grants.stdout).expect_status(0);
     db.execute(&format!("GRANT SELECT ON {SCHEMA}.captures TO {role}"))
         .await;
+
     let output = whizbang(&db, &args)
         .env("WHIZBANG_DATABASE_URL", &url)
         .run()
@@ -374,6 +404,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     assert!(output.stderr.contains("warning: "), "{}", output.stderr);
     assert_eq!(output.json()["summary"]["recorded"], false);
     assert_eq!(states(&db), Vec::<String>::new());
+
     // An operator may check and settle.
     let grants = migrate(&db, &["grants", "--role", &role]).expect_status(0);
     psql(&db, &grants.stdout).expect_status(0);
@@ -382,6 +413,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         .run()
         .expect_status(1);
     assert_eq!(output.json()["summary"]["recorded"], true);
+
     let id = list(&db, &[])[0]["finding_id"].as_str().unwrap().to_owned();
     let resolve = [
         "finding",
@@ -394,6 +426,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
         "--yes",
         "--break-glass",
     ];
+
     whizbang(&db, &resolve)
         .env("WHIZBANG_DATABASE_URL", &url)
         .run()
@@ -408,6 +441,7 @@ async fn without_its_migration_a_check_names_it() {
          whizbang_operator.invariant_checks",
     )
     .await;
+
     for args in [
         &["invariant", "check"][..],
         &["finding", "list"],
@@ -420,6 +454,7 @@ async fn without_its_migration_a_check_names_it() {
             output.stderr
         );
     }
+
     whizbang(&db, &["invariant", "check", "--no-record"])
         .run()
         .expect_status(0);
@@ -439,8 +474,10 @@ async fn going_on(db: &TestDatabase, program: &Whizbang) -> crate::support::comm
         if held > 0 {
             return running;
         }
+
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+
     panic!("the check takes no lock");
 }
 
@@ -450,6 +487,7 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     let every = ["invariant", "check", "double-capture", "--every", "100ms"];
     let first = at(&every);
     let running = going_on(db, &first).await;
+
     // The lock is still held several transactions later.
     while db
         .scalar::<i64>("SELECT coalesce(max(occurrences), 0) FROM whizbang_operator.findings")
@@ -458,15 +496,18 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+
     let second = at(&every).run().expect_status(6);
     assert!(
         second.stderr.contains("--skip-if-running"),
         "{}",
         second.stderr
     );
+
     at(&[&every[..], &["--skip-if-running"]].concat())
         .run()
         .expect_status(0);
+
     // The lock blocks neither another invariant nor a one-off check.
     at(&[
         "invariant",
@@ -479,11 +520,13 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     ])
     .run()
     .expect_status(10);
+
     at(&["invariant", "check", "double-capture"])
         .run()
         .expect_status(1);
     running.signal(nix::sys::signal::Signal::SIGINT);
     assert_eq!(running.wait().status, 130);
+
     at(&[&every[..], &["--timeout", "1s"]].concat())
         .run()
         .expect_status(10);

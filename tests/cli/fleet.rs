@@ -29,6 +29,7 @@ impl Shop {
         for db in [&orders, &payments] {
             db.insert(Row::live_instance()).await;
         }
+
         let config = format!(
             "[profile.orders]\nurl = '{}'\n[profile.payments]\nurl = '{}'\n[profile.gone]\nurl = '{}'\n\
              [fleet.shop]\nprofiles = ['orders', 'payments']\n[fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
@@ -39,6 +40,7 @@ impl Shop {
                 .operator_url()
                 .replace(orders.name(), "no_such_database"),
         );
+
         Self {
             orders,
             payments,
@@ -82,6 +84,7 @@ impl Shop {
             1,
             "{change}: {report}"
         );
+
         report["data"][0].clone()
     }
 
@@ -101,10 +104,12 @@ impl Shop {
                     .iter()
                     .map(|row| json!([row["profile"], row[id]])),
             );
+
             let Some(next) = page["page"]["next"].as_str() else {
                 return rows;
             };
             assert!(rows.len() < 20, "the list does not end: {rows:?}");
+
             after = format!(" --after {next}");
         }
     }
@@ -132,6 +137,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
             .await;
         }
     }
+
     let expected = [
         ("payments", 5),
         ("orders", 4),
@@ -141,6 +147,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
         ("orders", 1),
     ];
     let expected = expected.map(|(profile, number)| json!([profile, id(number)]));
+
     for limit in [1, 2, 4, 50] {
         assert_eq!(
             shop.pages(&format!("dlq list --limit {limit}"), "dead_letter_id"),
@@ -148,6 +155,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
             "{limit}"
         );
     }
+
     let table = shop.run("dlq list --fleet shop --limit 1").expect_status(0);
     assert!(table.stdout.starts_with("PROFILE"), "{table:?}");
     assert!(
@@ -166,6 +174,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
             .contains("dlq groups --profile orders")
     );
     assert_eq!(table.stderr.matches("--after ").count(), 1, "{table:?}");
+
     let csv = shop.run("dlq list --fleet shop --limit 1 -o csv --columns dead_letter_id,profile");
     assert_eq!(
         csv.stdout,
@@ -184,9 +193,11 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
             .failed("boom")
             .scheduled_in("5m");
         let id = db.insert(row).await;
+
         shop.run(&format!("park {id} --profile {profile} --reason r --yes"))
             .expect_status(0);
     }
+
     for look in [
         "overview",
         "find broker",
@@ -210,6 +221,7 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
             profiles.contains("orders") && profiles.contains("payments"),
             "{look}: {report}"
         );
+
         let fleet = &report["summary"]["fleet"];
         assert_eq!(
             column(fleet, "answered"),
@@ -224,12 +236,14 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
                 .contains("no_such_database"),
             "{look}"
         );
+
         let table = shop.run(&format!("{look} --fleet broken")).expect_status(3);
         assert!(
             table.stdout.contains("payments") && table.stderr.contains("error: gone: "),
             "{table:?}"
         );
     }
+
     assert!(
         shop.run("--fleet shop")
             .expect_status(0)
@@ -253,6 +267,7 @@ async fn something_found_anywhere_counts_and_empty_means_everywhere() {
         &explain,
     ];
     assert_eq!(lines.map(|line| shop.run(line).status), [4, 0, 6]);
+
     shop.payments.insert(DeadLetter::outbox()).await;
     shop.payments
         .insert(Row::outbox().stream(stream).parked())
@@ -269,6 +284,7 @@ async fn sagas_are_listed_from_the_services_that_have_them() {
         shop.pages("saga stuck --limit 1", "saga_id"),
         [json!(["orders", "a"]), json!(["payments", "a"])]
     );
+
     shop.config += "profiles = ['payments']\n";
     assert_eq!(
         shop.pages("saga stuck", "saga_id"),
@@ -288,6 +304,7 @@ async fn databases_are_asked_at_the_same_time() {
             .unwrap();
         holders.push(holder);
     }
+
     let list = shop.command("dlq list --fleet shop --lock-timeout 10m --statement-timeout 10m");
     let running = list.spawn();
     for db in [&shop.orders, &shop.payments] {
@@ -297,6 +314,7 @@ async fn databases_are_asked_at_the_same_time() {
         )
         .await;
     }
+
     drop(holders);
     running.wait().expect_status(0);
 }
@@ -310,6 +328,7 @@ async fn a_server_that_hangs_holds_back_no_other() {
     shop.config = shop
         .config
         .replace(&shop.orders.operator_url(), proxy.url());
+
     let output = shop
         .run("dlq list --fleet shop -o ids --connect-timeout 4s --statement-timeout 4s")
         .expect_status(3);
@@ -322,6 +341,7 @@ async fn check_and_metrics_tell_the_profiles_apart() {
     let shop = Shop::new().await;
     shop.run("check dead-letters --fleet shop").expect_status(0);
     shop.payments.insert(DeadLetter::outbox()).await;
+
     let warning = shop
         .run("check dead-letters --fleet shop")
         .expect_status(1)
@@ -332,6 +352,7 @@ async fn check_and_metrics_tell_the_profiles_apart() {
         "{first}"
     );
     assert!(first.contains("orders/dead-letters"), "{first}");
+
     shop.run("check dead-letters --fleet broken --unreachable critical")
         .expect_status(2);
     let report = shop
@@ -374,6 +395,7 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
             db.insert(DeadLetter::outbox().error(error)).await;
         }
     }
+
     let report = shop
         .run("dlq groups --fleet shop --limit 1 -o json")
         .expect_status(0)
@@ -387,8 +409,10 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
         (&report["summary"]["groups"], &report["summary"]["total"]),
         (&json!(3), &json!(10))
     );
+
     let table = shop.run("dlq groups --fleet broken").expect_status(3);
     assert!(table.stdout.contains("orders 2, payments 2"), "{table:?}");
+
     let mut commands = table
         .stderr
         .lines()
@@ -396,6 +420,7 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
     let preview = commands
         .find(|command| command.contains("--dry-run"))
         .unwrap();
+
     shop.run(&preview.replace("broken", "shop"))
         .expect_status(0);
 }
@@ -413,6 +438,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
         )
     };
     let before = state().await;
+
     for change in [
         "replay --all --plan-only",
         "replay --all --follow --yes",
@@ -429,6 +455,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
         );
         screens.add_text(change, &output.stderr);
     }
+
     shop.run(&format!("replay --fleet shop --reason r --yes -- {letter}"))
         .expect_status(2);
     shop.run(&format!(
@@ -438,6 +465,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
     .expect_status(6);
     shop.run("check --fleet shop --ack poison --until 1h --reason r")
         .expect_status(3);
+
     let report = shop
         .run("replay --all --max-items 1 --yes --reason r --fleet=shop --dry-run -o json")
         .expect_status(0)
@@ -453,6 +481,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
             .unwrap(),
     )
     .expect_status(0);
+
     assert_eq!(
         shop.orders
             .scalar::<i64>("SELECT count(*) FROM orders_svc.wh_outbox")
@@ -471,9 +500,11 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
         "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n[profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
          [profile.payments]\nurl = '{other}'\n[fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
     );
+
     let letter = shop.orders.insert(DeadLetter::alone()).await;
     shop.run(&format!("undo {} --fleet shop", Uuid::now_v7()))
         .expect_status(6);
+
     let held = shop
         .run(&format!(
             "dlq hold {letter} --profile orders --reason r --yes -o json"
@@ -483,6 +514,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let id = held["summary"]["operation_id"].as_str().unwrap();
     let short = format!("undo {id} --yes");
     let long = format!("operation undo {id} --yes");
+
     for (typed, printed) in [
         ("undo --yes", &short),
         (short.as_str(), &short),
@@ -494,6 +526,7 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
             format!("whizbang {printed} --profile orders --reason r")
         );
     }
+
     shop.run(&format!("{short} --profile orders --reason r"))
         .expect_status(0);
     shop.run("undo --yes --fleet shop").expect_status(6);
@@ -508,10 +541,12 @@ async fn a_change_of_an_operation_finds_the_service_that_has_it() {
         .args("policy set replay --over 0 --reason r --yes".split(' '))
         .run()
         .expect_status(0);
+
     let plan = shop
         .run("replay --all --plan-only --profile payments --reason r -o ids")
         .expect_status(0)
         .stdout;
+
     for verb in ["apply", "resume", "cancel", "approve", "reject"] {
         let change = format!("operation {verb} {} --yes", plan.trim());
         let proposal = shop.proposal(&change, "").await;
@@ -534,11 +569,13 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
         .args("policy set look --over 0 --reason r --yes".split(' '))
         .run()
         .expect_status(0);
+
     let edit = format!("dlq edit {letter} --allow-lossy --yes");
     assert_eq!(
         shop.proposal(&edit, "").await["command"],
         format!("whizbang {edit} --profile orders --reason r")
     );
+
     let proposal = shop
         .proposal(&format!("{edit} --body=-"), r#"{"city": "Lisbon"}"#)
         .await
@@ -574,6 +611,7 @@ async fn each_verdict_of_a_report_names_its_profile() {
         .run("report --within 1m --fleet shop")
         .expect_status(0)
         .stdout;
+
     for profile in ["(orders): ", "(payments): "] {
         screens.add_text(
             "verdict",
@@ -604,6 +642,7 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
     let alone = run("config check");
     let in_fleet = run("config check --fleet shop").expect_status(78);
     assert!(alone.stdout.contains("bank") && in_fleet.stdout.contains("bank"));
+
     run("help dlq list --fleet shop").expect_status(0);
 }
 

@@ -14,6 +14,7 @@ async fn with_a_refusal() -> TestDatabase {
             .error("System.TimeoutException: slow"),
     )
     .await;
+
     let refusal = DeadLetter::outbox()
         .at("-1h")
         .error("Whizbang.SealedException: sealed");
@@ -30,6 +31,7 @@ async fn promote_records_the_latest_real_build() {
         .args(["promote", &id, "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
+
     let recorded: String = db
         .scalar(&format!(
             "SELECT generation FROM wh_dead_letters WHERE source_id = '{id}'"

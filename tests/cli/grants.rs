@@ -98,17 +98,20 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
     let id = Uuid::now_v7();
     db.insert(Row::outbox().id(id).stream(id)).await;
     db.insert(DeadLetter::outbox().source(id).stream(id)).await;
+
     let read = |args: &[&str]| {
         let args: Vec<String> = args
             .iter()
             .map(|word| word.replace("ID", &id.to_string()))
             .collect();
+
         at(
             &db,
             &url,
             &args.iter().map(String::as_str).collect::<Vec<_>>(),
         )
     };
+
     for args in READS {
         let output = read(args).expect_status(9);
         assert!(
@@ -117,10 +120,12 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
             output.stderr
         );
     }
+
     grant(&db, &role, &["--read-only"]);
     for args in READS {
         read(args).expect_status(0);
     }
+
     Whizbang::new(&db)
         .args(["park", &id.to_string(), "--yes", "--reason", "x"])
         .run()
@@ -144,6 +149,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
         )
         .await;
     }
+
     db.insert(DeadLetter::outbox().error("System.TwoException: 2"))
         .await;
     let before = db.checksum_wh_tables().await;
@@ -170,6 +176,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
         ),
         (&["retry", "--error-contains", "nowhere"], 0),
     ];
+
     for (words, count) in looks {
         let fixed = ["--dry-run", "--reason", "r", "-o", "json"];
         let seen = at(&db, &url, &[words, &fixed].concat()).expect_status(0);
@@ -180,6 +187,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
             "{words:?}"
         );
         screens.add_text(&words.join(" "), without_server_errors(&seen.stderr));
+
         at(
             &db,
             &url,
@@ -187,6 +195,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
         )
         .expect_status(6);
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -201,6 +210,7 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
+
     let verbs: [&[&str]; 11] = [
         &["park", &row],
         &["unpark", &row],
@@ -214,6 +224,7 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
         &["dlq", "retry-by-service", &letter],
         &["dlq", "note", &letter, "text"],
     ];
+
     for verb in verbs {
         let output = act(&db, &url, verb).expect_status(9);
         assert!(
@@ -221,9 +232,11 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
             "{verb:?}: {}",
             output.stderr
         );
+
         let output = act(&db, &url, &[verb, &["--dry-run"]].concat()).expect_status(0);
         screens.add_text(&verb.join(" "), without_server_errors(&output.stderr));
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
@@ -257,12 +270,14 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let deploy = template::upgrade(Shape::D, Shape::Complete);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}"))
         .await;
+
     let before = db.checksum_wh_tables().await;
     let words = ["replay", "--assume-own", "--allow-out-of-order", &letter];
     let refused = act(&db, &url, &words).expect_status(9);
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
+
     // The suggested grants are enough.
     let told = refused
         .stderr
@@ -283,17 +298,20 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
         "--reset-observations",
         "--again",
     ];
+
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
+
         let row = table
             .row()
             .stream(stream)
             .event(event)
             .leased_by(gone, "-1m");
         let id = db.insert(row).await.to_string();
+
         let mut verbs: &[&[&str]] = &[
             &["release"],
             &["park", "--accept-deletion"],
@@ -308,10 +326,12 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
             &["promote", "--generation", "v1", "--give-up"],
             &[replay, &["--override-disposition"]].concat(),
         ];
+
         if db.era() >= Era::E && table == WorkTable::Inbox {
             // The service alone replays these.
             verbs = &verbs[..7];
         }
+
         for verb in verbs {
             act(db, url, &[*verb, &[&*id, "--dry-run"]].concat()).expect_status(0);
             let output = act(db, url, &[*verb, &[&*id]].concat());
@@ -322,6 +342,7 @@ async fn act_on_work_rows(db: &TestDatabase, url: &str) {
             );
         }
     }
+
     if db.era() >= Era::D {
         let id = db.insert(Row::inbox().without_state()).await;
         act(db, url, &["retry", &id.to_string()]).expect_status(0);
@@ -340,11 +361,13 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
+
         let id = db
             .insert(table.row().stream(stream).event(event))
             .await
             .to_string();
         act(&db, &url, &["promote", "--generation", "v1", &id]).expect_status(0);
+
         act(
             &db,
             &url,
@@ -352,11 +375,13 @@ async fn an_operator_replays_through_the_services_functions(db: TestDatabase) {
         )
         .expect_status(0);
     }
+
     // A role that was made for an older release of the service, which lacked the function.
     db.execute(&format!(
         "REVOKE EXECUTE ON FUNCTION wh_recover_dead_letter FROM {role}"
     ))
     .await;
+
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let before = db.checksum_wh_tables().await;
     let words = [
@@ -379,6 +404,7 @@ async fn an_operator_can_repair_sagas() {
     let to_sweep = captured(&db, 3, "PAID").await;
     db.insert(Row::outbox().stream(to_undo.parse().unwrap()))
         .await;
+
     let url = db.operator_url();
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let act = |url: &str, args: &[&str]| {
@@ -392,6 +418,7 @@ async fn an_operator_can_repair_sagas() {
     };
     act(&url, &["saga", "compensate", &to_undo]).expect_status(0);
     act(&url, &["saga", "complete", &to_complete]).expect_status(5);
+
     let planned: String = db
         .scalar(
             "SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'complete'",
@@ -419,6 +446,7 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         &["dlq", "give-up", &id],
         &["dlq", "purge", "--older-than", "1us"],
     ];
+
     for verb in verbs {
         act(&db, &url, &[*verb, &["--dry-run"]].concat()).expect_status(0);
         let output = act(&db, &url, verb);
@@ -428,6 +456,7 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
             output.stdout, output.stderr
         );
     }
+
     let edited = db.insert(DeadLetter::outbox()).await.to_string();
     let output = Whizbang::new(&db)
         .env("WHIZBANG_DATABASE_URL", &url)
@@ -445,6 +474,7 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         .stdin("{}")
         .run();
     assert_eq!(output.status, 0, "{}{}", output.stdout, output.stderr);
+
     let purged: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations WHERE action = 'purge'")
         .await;
@@ -453,6 +483,7 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         .await;
     db.insert(DeadLetter::outbox().message_type("Many.Placed"))
         .await;
+
     let many = [
         "replay",
         "--type",
@@ -463,12 +494,14 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
     ];
     act(&db, &url, &[&many[..], &["--dry-run"]].concat()).expect_status(0);
     act(&db, &url, &many).expect_status(0);
+
     let message = Uuid::now_v7();
     db.insert(DeadLetter::alone().source(message).at("-2h"))
         .await;
     db.insert(DeadLetter::alone().source(message).at("-1h"))
         .await;
     db.insert(Row::deduplication(message, 3)).await;
+
     let output = act(
         &db,
         &url,
@@ -481,6 +514,7 @@ async fn an_operator_can_do_everything_to_dead_letters(db: TestDatabase) {
         ],
     );
     output.expect_status(0);
+
     if db.era() != Era::B && db.era() < Era::E {
         let broker = db.insert(DeadLetter::broker()).await.to_string();
         act(

@@ -18,6 +18,7 @@ fn run(args: &[&str], status: i32) -> String {
         .args(args.iter().copied())
         .run()
         .expect_status(status);
+
     if status == 0 {
         output.stdout
     } else {
@@ -36,8 +37,10 @@ fn words(line: &str) -> Vec<String> {
         }
         .into_iter();
         words.last_mut().unwrap().push_str(pieces.next().unwrap());
+
         words.extend(pieces.map(str::to_owned));
     }
+
     let id = "0198c9a4-0000-7000-8000-000000000001";
     words
         .into_iter()
@@ -71,6 +74,7 @@ fn every_example_works_when_pasted() {
                 .starts_with(&format!("whizbang {}", example.command)),
             "{example:?}"
         );
+
         if let Err(error) = Cli::command().try_get_matches_from(words(example.line)) {
             panic!("{}: {error}", example.line);
         }
@@ -109,17 +113,21 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
         };
         let short = page("-h");
         let long = page("--help");
+
         for line in short.lines().chain(long.lines()) {
             assert!(line.chars().count() <= 80, "{path}: {line}");
         }
+
         assert!(
             short.lines().count() <= LINES,
             "{path}: {}\n{short}",
             short.lines().count()
         );
+
         let command = words
             .iter()
             .fold(&root, |above, word| above.find_subcommand(word).unwrap());
+
         for flag in command
             .get_arguments()
             .filter(|flag| !flag.is_global_set() && !flag.is_hide_set())
@@ -130,11 +138,13 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
             else {
                 continue;
             };
+
             assert!(
                 long.contains(&format!("--{name}")),
                 "{path} does not tell of --{name}"
             );
         }
+
         assert!(
             !long.contains("--connect-timeout"),
             "{path}: flags of every command stand on the first page"
@@ -146,6 +156,7 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
 fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
     let first = run(&["--help"], 0);
     assert_eq!(run(&["help"], 0), first);
+
     for word in [
         "stream blocked",
         "replay",
@@ -156,6 +167,7 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
     ] {
         assert!(first.contains(word), "{word}: {first}");
     }
+
     assert!(!first.contains("reconcile"), "{first}");
     assert!(
         first
@@ -164,6 +176,7 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
             .all(|line| line.chars().count() <= 80),
         "{first}"
     );
+
     let all = run(&["help", "all"], 0);
     for command in Cli::command().get_subcommands() {
         assert!(

@@ -127,6 +127,7 @@ fn looks() -> Vec<String> {
             if NO_LOOK.contains(&path.as_str()) {
                 continue;
             }
+
             if sub.has_subcommands() {
                 leaves(sub, &path, found);
             } else {
@@ -134,6 +135,7 @@ fn looks() -> Vec<String> {
             }
         }
     }
+
     let mut found = Vec::new();
     leaves(&Cli::whole(), "", &mut found);
     found
@@ -160,6 +162,7 @@ async fn fill(db: &TestDatabase) -> Ids {
             .failures(12)
             .failed("boom")
             .scheduled_in("4m");
+
         work.push(
             db.insert(if table == WorkTable::Perspective {
                 row.event(event)
@@ -169,6 +172,7 @@ async fn fill(db: &TestDatabase) -> Ids {
             .await,
         );
     }
+
     let dead = db.insert(DeadLetter::outbox().stream(stream)).await;
     Ids {
         stream,
@@ -196,6 +200,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             "migrate grants" => vec!["--role".to_owned(), "oncall".to_owned()],
             _ => Vec::new(),
         };
+
         let (format, report) = match look.as_str() {
             "migrate plan" | "migrate grants" | "metrics" | "message report" => ("table", false),
             "audit export" | "dlq export" => ("ndjson", false),
@@ -206,6 +211,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             .args(asked)
             .args(["-o", format])
             .run();
+
         // The exit code of `check` is its state; 3 would mean unknown.
         let answered = match look.as_str() {
             "check" => output.status < 3,
@@ -217,6 +223,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             !output.stdout.contains("\"state\":\"unknown\""),
             "{look} {state}: {output:#?}"
         );
+
         if report {
             let report: Value = serde_json::from_str(&output.stdout).unwrap();
             let keys: Vec<&String> = report.as_object().unwrap().keys().collect();
@@ -226,6 +233,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
                 "{look}"
             );
             assert!(report["data"].is_array(), "{look}: {report}");
+
             let failed = report["data"].as_array().unwrap().iter().any(|row| {
                 row["verdict"] == "unknown"
                     || row["finding"]
@@ -241,12 +249,15 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     let ids = fill(&db).await;
     let looks = looks();
     assert!(looks.len() > 15, "{looks:?}");
+
     answers(&db, &looks, &ids, "in the era itself");
+
     // These look at our own schema alone.
     let looks: Vec<String> = looks
         .into_iter()
         .filter(|look| !look.starts_with("audit") && look != "migrate status")
         .collect();
+
     let schema_of = |table: &str| {
         format!(
             "SELECT coalesce((SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n
@@ -254,17 +265,20 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
              WHERE c.relname = '{table}' AND n.nspname IN ('orders_svc', 'public') LIMIT 1), '')"
         )
     };
+
     for (table, column, kind) in COLUMNS {
         let relation: String = db.scalar(&schema_of(table)).await;
         if relation.is_empty() {
             continue;
         }
+
         let here: bool = db
             .scalar(&format!(
                 "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = '{relation}'::regclass
                  AND attname = '{column}' AND NOT attisdropped)"
             ))
             .await;
+
         let away = format!("ALTER TABLE {relation} RENAME COLUMN {column} TO was_{column}");
         let back = format!("ALTER TABLE {relation} RENAME COLUMN was_{column} TO {column}");
         let add = format!("ALTER TABLE {relation} ADD COLUMN {column} {kind}");
@@ -274,6 +288,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         answers(&db, &looks, &ids, &format!("after {change}"));
         db.execute(undo).await;
     }
+
     for (table, columns) in TABLES {
         let relation: String = db.scalar(&schema_of(table)).await;
         let (change, undo) = if relation.is_empty() {
@@ -292,6 +307,7 @@ async fn every_read_command_works_between_two_eras(db: TestDatabase) {
         answers(&db, &looks, &ids, &format!("after {change}"));
         db.execute(&undo).await;
     }
+
     assert_eq!(
         json!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await),
         json!(1),

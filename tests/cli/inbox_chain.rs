@@ -74,6 +74,7 @@ async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatab
 
     screens
         .add(&change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0));
+
     let (runs, links) = Worker::start(&db).await.claim_received(db.era()).await;
     assert_eq!(
         (runs.len(), links[0].1, links[1].1),
@@ -182,6 +183,7 @@ async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase
     for event in received(&db).await {
         db.insert(event.stored_event()).await;
     }
+
     change(&db, &["promote", "--all", "--generation", "g1"]).expect_status(0);
 
     // The service would recover them in no particular order.
@@ -191,6 +193,7 @@ async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase
         "{}",
         unheld.stdout
     );
+
     change(&db, &["undo"]).expect_status(0);
 
     change(&db, &["replay", "--all"]).expect_status(0);
@@ -207,6 +210,7 @@ async fn a_stored_event_blocks_nothing(db: TestDatabase) {
         report(&db, &["stream", "blocked", &stream])["data"][0]["state"],
         "stalled"
     );
+
     let (runs, _) = Worker::start(&db).await.claim_received(db.era()).await;
     assert_eq!(runs.len(), 2);
 }
@@ -217,6 +221,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
     let mut screens = Screens::new();
     let [permanent] = Message::events();
     db.insert(permanent.stored_event()).await;
+
     let ephemeral = Message::new(MessageKind::EphemeralEvent, permanent.stream, 2);
     db.insert(ephemeral.inbox_row()).await;
     let (_, links) = Worker::start(&db).await.claim_received(db.era()).await;
@@ -229,6 +234,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
             .run()
             .expect_status(0),
     );
+
     for words in [&["replay"][..], &["dlq", "retry-by-service"]] {
         let report = change(&db, &[words, &[&id, "-o", "json"]].concat())
             .expect_status(6)
@@ -239,6 +245,7 @@ async fn an_event_that_its_stream_refused_never_ran() {
             "{message}"
         );
     }
+
     assert_eq!(
         change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"],
         "refused-row-remains"

@@ -33,6 +33,7 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
         ),
         (&json!(1), &json!("malformed-id"))
     );
+
     let program = park("@ids.json");
     std::fs::write(
         program.home().join("ids.json"),
@@ -40,6 +41,7 @@ async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     )
     .unwrap();
     assert_eq!(program.run().expect_status(0).json()["summary"]["done"], 2);
+
     let missing = park("@no/such/file").run().expect_status(2);
     assert!(
         missing.stderr.contains("no/such/file"),
@@ -53,12 +55,14 @@ async fn a_spreadsheet_gets_no_formula_from_an_error_text_unless_it_is_asked_for
     let db = TestDatabase::new(Era::EPlus).await;
     let formula = "=HYPERLINK(A1)";
     db.insert(DeadLetter::outbox().error(formula)).await;
+
     let list = |more: &[&str]| {
         let args = [&["dlq", "list", "-o", "csv", "--columns", "error"], more].concat();
         Whizbang::new(&db).args(args).run().expect_status(0).stdout
     };
     assert_eq!(list(&[]), format!("error\r\n'{formula}\r\n"));
     assert_eq!(list(&["--exact"]), format!("error\r\n{formula}\r\n"));
+
     let export = Whizbang::new(&db)
         .args(["dlq", "export", "-o", "csv"])
         .run()

@@ -99,6 +99,7 @@ async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
                  CASE WHEN {paid} THEN now() END, CASE WHEN {shipped} THEN now() END)"
             ))
             .await;
+
             let args = [
                 "invariant",
                 "check",
@@ -114,6 +115,7 @@ async fn shipped_without_paid_is_illegal_in_every_state(db: TestDatabase) {
                 i32::from(illegal),
                 "{state} {paid} {shipped}: {output:#?}"
             );
+
             let keys = if illegal { json!(["o-1"]) } else { json!([]) };
             assert_eq!(line(&output.json(), "shipped-without-paid")["keys"], keys);
         }
@@ -141,6 +143,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
             "SELECT pg_terminate_backend(pg_backend_pid())::text AS key",
         ),
     ];
+
     let sections = bad.iter().map(|(name, query)| {
         format!("[[invariant]]\nname = '{name}'\nquery = '{query}'\ntimeout = '300ms'\n")
     });
@@ -149,9 +152,11 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         "INSERT INTO {SCHEMA}.checkout VALUES ('o-1', 'RUNNING', 1, now(), now())"
     ))
     .await;
+
     let args = ["invariant", "check", "-o", "json"];
     let output = whizbang(&db, &config).args(args).run();
     assert_eq!(output.status, 3, "{output:#?}");
+
     let report = output.json();
     for (name, _) in bad {
         let line = line(&report, name);
@@ -162,6 +167,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         );
         assert_eq!(line["violations"], Value::Null);
     }
+
     assert_eq!(line(&report, "shipped-without-paid")["verdict"], "holds");
     assert_eq!(report["summary"]["unknown"], bad.len());
     assert_eq!(
@@ -169,6 +175,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
             .await,
         1
     );
+
     let list = whizbang(&db, &config)
         .args(["invariant", "list", "-o", "json"])
         .run()
@@ -176,6 +183,7 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
         .json();
     assert_eq!(line(&list, "sleeps")["verdict"], "unknown");
     assert_eq!(line(&list, "shipped-without-paid")["verdict"], "holds");
+
     // A violation outranks an unknown result.
     db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL"))
         .await;
@@ -192,6 +200,7 @@ async fn long_query_output_is_truncated() {
         .run()
         .expect_status(1);
     assert!(output.stdout.len() < 10_000);
+
     let kept: i32 = db
         .scalar("SELECT length(details::text) FROM whizbang_operator.findings")
         .await;
@@ -203,6 +212,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
     let live = db.insert(Row::live_instance()).await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.insert(Row::cursor(stream, Some(event))).await;
+
     for table in WorkTable::ALL {
         let row = || {
             let row = table.row().stream(stream).at("-2h");
@@ -212,6 +222,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
                 row
             }
         };
+
         let other = |name: &str| {
             if table == WorkTable::Perspective {
                 row().perspective(name)
@@ -219,6 +230,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
                 row()
             }
         };
+
         db.insert(row()).await;
         db.insert(other("B").leased_by(live, "4m").attempts(3))
             .await;
@@ -230,11 +242,13 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
                 .scheduled_in("4m"),
         )
         .await;
+
         db.insert(other("D").attempts(10).leased_by(live, "4m"))
             .await;
         db.insert(table.dead_letter()).await;
         db.insert(table.dead_letter().status(4)).await;
     }
+
     // The service takes over a recently expired lease by itself.
     db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m"))
         .await;
@@ -256,12 +270,15 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
             .status(3)
             .column("recovered_at", time(at))
     };
+
     let message = Uuid::now_v7();
     db.insert(recovered(second, "-1h").source(message)).await;
+
     // Recovered just now, so it may still be in flight.
     db.insert(recovered(second, "-1m")).await;
     let name = "recovered-but-nowhere";
     assert_eq!(keys(&db, name), [message.to_string()], "there is no cursor");
+
     let cursor = |event: Uuid, at: &str, status: i32| {
         format!(
             "DELETE FROM wh_perspective_cursors; INSERT INTO wh_perspective_cursors
@@ -276,12 +293,14 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
         [message.to_string()],
         "the cursor is behind it"
     );
+
     db.execute(&cursor(second, "-2h", 2)).await;
     assert_eq!(
         keys(&db, name),
         [message.to_string()],
         "the cursor did nothing since"
     );
+
     for (event, at, status) in [(second, "-1m", 2), (first, "-2h", 2 + 32)] {
         db.execute(&cursor(event, at, status)).await;
         assert!(
@@ -289,6 +308,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
             "it ran, or the cursor goes back for it"
         );
     }
+
     db.execute("DELETE FROM wh_perspective_cursors").await;
     db.insert(
         Row::perspective_event()
@@ -297,7 +317,9 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
             .event(second),
     )
     .await;
+
     assert!(keys(&db, name).is_empty(), "it waits");
+
     db.execute("DELETE FROM wh_perspective_events").await;
     db.insert(DeadLetter::perspective().source(message)).await;
     assert!(keys(&db, name).is_empty(), "it died again");
@@ -313,17 +335,20 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
             .column("recovered_at", time("-1h"))
     };
     db.insert(recovered(message)).await;
+
     let name = "recovered-but-nowhere";
     assert!(
         keys(&db, name).is_empty(),
         "a row that ran is gone too, and nothing tells who handles what"
     );
+
     if !db
         .scalar::<bool>("SELECT to_regclass('wh_message_associations') IS NOT NULL")
         .await
     {
         return;
     }
+
     let columns: String = db
         .scalar(
             "SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
@@ -331,6 +356,7 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
                AND NOT atthasdef",
         )
         .await;
+
     let associate = |message_type: &str| {
         let values: Vec<String> = columns
             .split(", ")
@@ -342,23 +368,28 @@ async fn a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found(db: TestDa
                 _ => "'x'".to_owned(),
             })
             .collect();
+
         format!(
             "DELETE FROM wh_message_associations; \
              INSERT INTO wh_message_associations ({columns}) VALUES ({})",
             values.join(", ")
         )
     };
+
     db.execute(&associate("Shop.Other").replace("'receptor'", "'perspective'"))
         .await;
     assert!(keys(&db, name).is_empty(), "perspectives are no receptors");
+
     db.execute(&associate("Shop.Other")).await;
     assert_eq!(keys(&db, name), [message.to_string()]);
+
     db.execute(&associate(crate::support::data::MESSAGE_TYPE))
         .await;
     assert!(
         keys(&db, name).is_empty(),
         "somebody handles it: it may have run"
     );
+
     db.execute(&associate("Shop.Other")).await;
     db.insert(Row::inbox().id(message)).await;
     assert!(keys(&db, name).is_empty(), "it waits");
@@ -373,11 +404,13 @@ async fn a_dead_letter_in_two_places_is_found() {
             line(&output.json(), "dead-letter-in-two-places")["verdict"],
             "not-applicable"
         );
+
         db.execute(&format!(
             "CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters INCLUDING ALL)"
         ))
         .await;
         assert!(keys(&db, "dead-letter-in-two-places").is_empty());
+
         let twin = db.insert(DeadLetter::outbox()).await;
         db.insert(DeadLetter::outbox()).await;
         db.execute(&format!(
@@ -386,12 +419,14 @@ async fn a_dead_letter_in_two_places_is_found() {
         ))
         .await;
         assert_eq!(keys(&db, "dead-letter-in-two-places"), [twin.to_string()]);
+
         for schema in [SCHEMA, "public"] {
             db.execute(&format!(
                 "UPDATE {schema}.wh_dead_letters SET recovery_status = 3, recovered_at = now()"
             ))
             .await;
         }
+
         assert!(
             keys(&db, "dead-letter-in-two-places").is_empty(),
             "it is recovered in both"
@@ -416,11 +451,14 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
         db.insert(table.row().leased_by(live, "4m")).await;
         db.insert(table.row().leased_by(live, "-1h")).await;
         db.insert(table.row().leased_by(gone, "-1m")).await;
+
         if table != WorkTable::Perspective {
             db.insert(table.row().leased_by(gone, "4m").processed("-1m"))
                 .await;
         }
+
         assert_eq!(keys(&db, "lease-of-gone-instance").len(), expected.len());
+
         for (instance, until) in [(gone, "4m"), (Uuid::now_v7(), "4m"), (gone, "-11m")] {
             expected.push(
                 db.insert(table.row().leased_by(instance, until))
@@ -429,6 +467,7 @@ async fn a_lease_of_an_instance_that_is_gone_is_found(db: TestDatabase) {
             );
         }
     }
+
     expected.sort();
     assert_eq!(keys(&db, "lease-of-gone-instance"), expected);
 }
@@ -443,6 +482,7 @@ async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
             .at("-1h"),
     )
     .await;
+
     db.insert(Row::perspective_event().at("-1m")).await;
     db.insert(
         Row::perspective_event()
@@ -450,9 +490,11 @@ async fn a_perspective_event_without_its_event_is_found(db: TestDatabase) {
             .perspective("__collective__"),
     )
     .await;
+
     db.insert(Row::perspective_event().at("-1h").processed("-1m"))
         .await;
     assert!(keys(&db, "perspective-event-without-event").is_empty());
+
     let orphan = db.insert(Row::perspective_event().at("-1h")).await;
     assert_eq!(
         keys(&db, "perspective-event-without-event"),
@@ -470,6 +512,7 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
         ];
         Whizbang::new(&db).args(park).run().expect_status(0);
         assert!(keys(&db, name).is_empty(), "its time has not come");
+
         // An hour passes.
         let mine = |table: &str, key: &str| {
             format!(
@@ -477,12 +520,14 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
                  WHERE {key} = '{row}'"
             )
         };
+
         let state = if db.era() >= Era::D && table == WorkTable::Inbox {
             "wh_inbox_state"
         } else {
             table.name()
         };
         db.execute(&mine(state, table.key())).await;
+
         db.execute(&format!(
             "ALTER TABLE whizbang_operator.items DISABLE TRIGGER USER;
              UPDATE whizbang_operator.items SET after = jsonb_set(after, '{{scheduled_for}}',
@@ -491,7 +536,9 @@ async fn a_park_that_is_past_its_end_is_found(db: TestDatabase) {
              ALTER TABLE whizbang_operator.items ENABLE TRIGGER USER"
         ))
         .await;
+
         assert_eq!(keys(&db, name), std::slice::from_ref(&row), "{state}");
+
         db.execute(&format!(
             "UPDATE {state} SET attempts = attempts + 1 WHERE {} = '{row}'",
             table.key()
@@ -514,6 +561,7 @@ async fn several_unrecovered_incarnations_are_found(db: TestDatabase) {
         .await;
     db.insert(DeadLetter::inbox().source(message)).await;
     assert!(keys(&db, name).is_empty());
+
     db.insert(letter().status(2)).await;
     assert_eq!(keys(&db, name), [message.to_string()]);
 }
@@ -530,6 +578,7 @@ async fn a_row_past_the_cap_without_an_error_is_found(db: TestDatabase) {
         assert_eq!(keys(&db, name).len(), expected.len());
         expected.push(db.insert(table.row().attempts(11)).await.to_string());
     }
+
     expected.sort();
     assert_eq!(keys(&db, name), expected);
 }
@@ -540,6 +589,7 @@ async fn a_stream_that_an_at_most_once_row_blocks_for_ever_is_found(db: TestData
     db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
     db.insert(Row::outbox().occurrence_of(schedule, 0).parked())
         .await;
+
     db.insert(
         Row::outbox()
             .occurrence_of(schedule, 1)
@@ -547,8 +597,10 @@ async fn a_stream_that_an_at_most_once_row_blocks_for_ever_is_found(db: TestData
             .processed("-1m"),
     )
     .await;
+
     db.insert(Row::outbox().parked()).await;
     assert!(keys(&db, name).is_empty());
+
     let row = db
         .insert(Row::outbox().occurrence_of(schedule, 1).parked())
         .await;
@@ -567,6 +619,7 @@ async fn unread_violations_do_not_count_as_gone() {
          FROM generate_series(1, 10000)",
     )
     .await;
+
     let output = check(&db, &["stream-blocked-for-ever"]);
     assert_eq!(
         line(&output.json(), "stream-blocked-for-ever")["complete"],
@@ -583,8 +636,10 @@ async fn a_short_retention_makes_no_fresh_row_a_violation() {
          ON CONFLICT (setting_key) DO UPDATE SET setting_value = excluded.setting_value",
     )
     .await;
+
     db.insert(Row::inbox().at("-1m")).await;
     assert!(keys(&db, "inbox-about-to-be-deleted").is_empty());
+
     let old = db.insert(Row::inbox().at("-20h")).await;
     assert_eq!(keys(&db, "inbox-about-to-be-deleted"), [old.to_string()]);
 }
@@ -596,6 +651,7 @@ async fn an_inbox_row_that_is_about_to_be_deleted_is_found(db: TestDatabase) {
         .await;
     db.insert(Row::inbox().at("-8days").processed("-1m")).await;
     assert!(keys(&db, name).is_empty());
+
     let mut late = vec![
         db.insert(Row::inbox().at("-6days 1h").failed("boom").parked())
             .await
@@ -615,6 +671,7 @@ async fn built_in_invariants_know_their_eras(db: TestDatabase) {
         .filter(|line| line["verdict"] == "not-applicable")
         .map(|line| line["invariant"].as_str().unwrap())
         .collect();
+
     let expected: &[&str] = match db.era() {
         Era::D | Era::E | Era::EPlus => &["dead-letter-in-two-places"],
         _ => &["inbox-without-state", "dead-letter-in-two-places"],
@@ -653,6 +710,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
          [[invariant]]\nname = 'everywhere'\nquery = 'SELECT 1 AS key WHERE false'",
         url = db.operator_url()
     );
+
     let names = |args: &[&str]| {
         let program = Whizbang::new(&db).config(&config);
         let program = if args.is_empty() {
@@ -666,6 +724,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
             .run()
             .expect_status(0);
         let names: Vec<String> = output.stdout.lines().map(str::to_owned).collect();
+
         names[..names.len() - 10].join(" ")
     };
     assert_eq!(names(&["--profile", "here"]), "here everywhere");

@@ -30,11 +30,13 @@ impl Shop {
             "[profile.a]\nurl = '{a}'\n[profile.b]\nurl = '{b}'\n[fleet.shop]\n\
              profiles = ['a', 'b']\n"
         );
+
         // Without `--thorough`, what the search finds depends on the speed of the machine.
         let program =
             Whizbang::without_database()
                 .config(&config)
                 .args(["--thorough", "--timeout", "10m"]);
+
         program
             .args(["message", "show", &id.to_string(), "--fleet", "shop"])
             .args(args.iter().copied())
@@ -74,6 +76,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
                 .metadata(json!({"correlationId": "order-7"})),
         )
         .await;
+
     shop.a
         .insert(
             Row::outbox()
@@ -81,6 +84,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
                 .metadata(json!({"correlationId": "order-77"})),
         )
         .await;
+
     shop.b.insert(Row::deduplication(placed, 1).at("-8m")).await;
     shop.b.insert(event().id(placed).at("-7m")).await;
     let body = json!({"h": [{"Correlation_ID": "order-7"}], "p": {"card": "hunter2"}});
@@ -95,6 +99,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
                 .body(body),
         )
         .await;
+
     for (id, message, count) in [(placed, placed, 3), (dead, asked, 2)] {
         let table = shop.show(id, &[]).stdout;
         let marked: Vec<&str> = table.lines().filter(|line| line.starts_with('*')).collect();
@@ -105,6 +110,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
                 .all(|line| line.contains(&message.to_string())),
             "{table}"
         );
+
         let journey = shop.journey(id);
         assert_eq!(
             steps(&journey),
@@ -118,6 +124,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
         );
         assert!(!journey.to_string().contains("hunter2"));
     }
+
     assert!(
         shop.show(placed, &[])
             .stderr
@@ -136,6 +143,7 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
     shop.b
         .insert(Row::inbox().at("-1m").metadata(traced(2)).failed("boom"))
         .await;
+
     let journey = shop.journey(id);
     assert_eq!(
         steps(&journey),

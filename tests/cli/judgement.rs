@@ -47,6 +47,7 @@ fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
             .collect::<Vec<_>>()
             .join(" ")
     };
+
     let mut lines: Vec<String> = report["data"]
         .as_array()
         .unwrap()
@@ -91,6 +92,7 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
             row.scheduled_in("1h")
         };
         expected.push((db.insert(row).await.to_string(), verdict, rule));
+
         if db.era() != Era::A {
             let letter = DeadLetter::outbox()
                 .message_type(name)
@@ -109,14 +111,17 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
                 ),
                 [format!("{id} {rule}")]
             );
+
             let groups = lines(&db, &["dlq", "groups", "--verdict", verdict], &["verdict"]);
             assert_eq!(groups, [verdict]);
+
             let explained = run(&db, &["classify", &id, "-o", "json"])
                 .expect_status(0)
                 .json();
             assert_eq!(explained["data"][0]["rule"], rule);
         }
     }
+
     for (id, verdict, rule) in &expected {
         let one = [format!("{id} {rule}")];
         let columns = ["message_id", "rule"];
@@ -139,6 +144,7 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
             lines(&db, &["stream", "blocked", "--verdict", verdict], &columns),
             one
         );
+
         let explained = run(&db, &["classify", id, "-o", "json"])
             .expect_status(0)
             .json();
@@ -149,6 +155,7 @@ async fn verdicts_are_the_same_in_lists_changes_and_explanations(db: TestDatabas
             ),
             (&(*verdict).into(), &(*rule).into())
         );
+
         let plan = [
             "promote",
             "--verdict",
@@ -182,6 +189,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
                 .failures(tries)
                 .failed("boom")
                 .scheduled_in("1h");
+
             let row = if table == WorkTable::Perspective {
                 row.perspective(name)
             } else {
@@ -192,9 +200,11 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
                 often.push(id);
             }
         }
+
         // A row without an error text matches no other.
         db.insert(table.row().attempts(20).failures(20)).await;
     }
+
     often.sort();
     assert_eq!(
         lines(&db, &["poison", "list", "--by-signature"], &["message_id"]),
@@ -214,6 +224,7 @@ async fn rare_matches_are_found_in_few_queries() {
         )
         .await
         .to_string();
+
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, attempts, error,
            created_at)
@@ -222,6 +233,7 @@ async fn rare_matches_are_found_in_few_queries() {
          FROM generate_series(1, 6000) AS g",
     )
     .await;
+
     for (filter, found) in [
         (
             &["--verdict", "compensate", "--min-attempts", "0"][..],
@@ -239,6 +251,7 @@ async fn rare_matches_are_found_in_few_queries() {
             found,
             "{filter:?}"
         );
+
         let looks = output.stderr.matches("list the poison candidates").count();
         assert!((1..=10).contains(&looks), "{filter:?}: {looks} looks");
     }
@@ -253,6 +266,7 @@ async fn without_its_rules_nothing_is_judged() {
             .args(args.iter().copied());
         whizbang.stdin("boom").run()
     };
+
     for args in [
         &["classify", "--stdin"][..],
         &["poison", "list", "--verdict", "retry"],
@@ -261,5 +275,6 @@ async fn without_its_rules_nothing_is_judged() {
         let output = broken(args).expect_status(78);
         assert_eq!(output.stdout, "", "{args:?}");
     }
+
     broken(&["poison", "list"]).expect_status(0);
 }

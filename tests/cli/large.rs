@@ -31,9 +31,11 @@ async fn fill(db: &TestDatabase) {
                 .parked(),
         )
         .await;
+
         db.insert(DeadLetter::outbox().column("recovery_status", 0))
             .await;
     }
+
     db.execute(
         "UPDATE pg_class SET reltuples = 1e7 WHERE relname IN ('wh_outbox', 'wh_dead_letters')",
     )
@@ -86,6 +88,7 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     fill(&db).await;
     db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'")
         .await;
+
     let list = |line: String| {
         let output = run(&db, &format!("{line} -o ids")).expect_status(0);
         (
@@ -93,10 +96,12 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
             output.stderr.contains(WARNING),
         )
     };
+
     let signature = run(&db, "dlq list -o json").json()["data"][0]["signature"]
         .as_str()
         .unwrap()
         .to_owned();
+
     for (line, part) in [
         ("dlq list --error-contains broker", 10),
         (&format!("dlq list --signature {signature}"), 2),
@@ -112,6 +117,7 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
             );
         }
     }
+
     assert!(
         !list("dlq list --error-contains broker --limit 3 --quick".to_owned()).1,
         "the page is complete"
@@ -134,6 +140,7 @@ async fn slow_down_types(db: &TestDatabase) {
                AND NOT attisdropped",
         )
         .await;
+
     db.execute(&format!(
         "CREATE FUNCTION slowly(text) RETURNS text STABLE
            LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN $1; END';
@@ -174,6 +181,7 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
         run(&db, "dlq groups -o json").json()["summary"]["total"],
         24
     );
+
     let quick = run(&db, "dlq groups -o json --quick").json();
     assert_eq!(quick["summary"]["total"], 2);
     assert!(quick["data"][0]["new"].is_null());
@@ -181,6 +189,7 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     assert!(run(&db, "stream blocked -o json --quick").json()["summary"]["left_out"].is_array());
     assert!(!run(&db, "metrics").stdout.contains(WARNING));
     assert!(run(&db, "metrics --quick").stdout.contains(WARNING));
+
     run(
         &db,
         "dlq hold --all --max-items 100 --quick --reason outage --yes",
@@ -198,6 +207,7 @@ async fn check_exits_as_a_complete_count_does() {
     let db = filled().await;
     let proven = run(&db, "check poison -c 5").expect_status(2);
     screens.add(&proven);
+
     for (ranges, status) in [("-c 22", 2), ("-c 30", 1), ("-w 30 -c 22:", 0)] {
         let counted = run(&db, &format!("check poison {ranges}")).expect_status(status);
         screens.add(&counted);
@@ -212,6 +222,7 @@ async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
     let screen = run(&db, "overview").stdout;
     assert!(screen.contains("20+"), "{screen}");
     screens.add_text("part", screen);
+
     let whole = Whizbang::new(&db).args(["overview"]).run();
     assert!(!whole.stderr.contains(WARNING), "{}", whole.stderr);
     screens.add_text("whole", whole.stdout);
@@ -222,6 +233,7 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let mut screens = Screens::new();
     let db = filled().await;
     screens.add(&run(&db, "dlq groups --signature 0123456789abcdef"));
+
     let stream = Uuid::from_u128(1);
     let done = db
         .insert(Row::outbox().stream(stream).processed("-1m"))

@@ -46,6 +46,7 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
     let db = two_dead_letters().await;
     assert_eq!(ids(&db, "dlq show aaaa1111"), [FIRST]);
     assert_eq!(ids(&db, "dlq show 0198C9A4-0000-7000-8000-0000b"), [SECOND]);
+
     run(&db, "dlq diff aaaa1111 bbbb2222").expect_status(0);
     let ambiguous = run(&db, "dlq show 0198c9a4").expect_status(2);
     assert!(
@@ -53,6 +54,7 @@ async fn a_read_only_command_takes_either_end_of_an_id() {
         "{}",
         ambiguous.stderr
     );
+
     for unknown in [
         "dlq show aaa1111",
         "dlq show cccc3333",
@@ -87,6 +89,7 @@ async fn an_unattended_change_needs_whole_ids() {
         .stdin("aaaa1111\n")
         .run()
         .expect_status(2);
+
     let with_yes = Whizbang::new(&db).args("dlq hold aaaa1111 --reason r --yes".split(' '));
     with_yes.spawn_on_terminal().finish().expect_status(2);
     assert!(held(&db).await.is_empty());
@@ -101,6 +104,7 @@ async fn a_search_that_times_out_asks_for_the_whole_id() {
         .execute(&mut other)
         .await
         .unwrap();
+
     run(&db, "dlq show aaaa1111 --lock-timeout 1m").expect_status(10);
 }
 
@@ -115,6 +119,7 @@ async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
     terminal.expect(FIRST);
     terminal.expect("[y/N]");
     terminal.send("y");
+
     let output = terminal.finish().expect_status(0);
     assert!(
         output.stdout.contains("whizbang undo") && !output.stdout.contains("--reason"),
@@ -122,6 +127,7 @@ async fn a_terminal_asks_for_the_reason_once_and_confirms_the_whole_id() {
         output.stdout
     );
     assert_eq!(held(&db).await, [FIRST.parse::<Uuid>().unwrap()]);
+
     let reason: String = db
         .scalar("SELECT reason FROM whizbang_operator.operations")
         .await;
@@ -156,6 +162,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
                 .await
                 .to_string(),
         );
+
         let row = Row::outbox()
             .stream(Uuid::now_v7())
             .scope(json!({"t": tenant}))
@@ -163,9 +170,11 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
             .parked();
         rows.push(db.insert(row).await.to_string());
     }
+
     assert_eq!(ids(&db, "dlq list --tenant acme"), letters[..1]);
     assert_eq!(ids(&db, "poison list --tenant souq"), rows[1..]);
     assert_eq!(ids(&db, "stream blocked --tenant souq"), rows[1..]);
+
     for search in [
         "find SO-77 --tenant souq",
         "find SO-77 souq",
@@ -178,6 +187,7 @@ async fn a_tenant_narrows_lists_changes_and_searches() {
         assert_eq!(found["data"][0]["ids"], json!([letters[1]]), "{search}");
         assert_eq!(found["data"][0]["tenants"], json!(["souq"]), "{search}");
     }
+
     assert_eq!(
         ids(&db, &format!("find {} --tenant acme", rows[0])),
         rows[..1]
@@ -199,6 +209,7 @@ async fn the_group_without_an_error_text_can_be_selected() {
         .insert(DeadLetter::outbox().column("error_text", Value::Null))
         .await;
     assert_eq!(ids(&db, "dlq list --signature none"), [silent.to_string()]);
+
     run(&db, "dlq hold --signature none --reason r --yes").expect_status(0);
     assert_eq!(held(&db).await, [silent]);
 }

@@ -54,6 +54,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     )
     .run()
     .expect_status(0);
+
     let edit = [
         "dlq",
         "edit",
@@ -63,6 +64,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         "--allow-lossy",
         "--dry-run",
     ];
+
     let commands: [&[&str]; 9] = [
         &["message", "show", &message, "--payload"],
         &["message", "show", &letter, "--raw", "-o", "json"],
@@ -74,11 +76,13 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         &["audit", "show", &letter, "--raw"],
         &edit,
     ];
+
     for (before, command) in commands.into_iter().enumerate() {
         let reason = format!("look {before}");
         let program = production(&db, &[command, &["--reason", &reason]].concat());
         let shown = program.stdin(r#"{"sku": "A-2"}"#).run();
         shown.expect_status(0);
+
         let known = looks(
             &db,
             &["--target", if before % 2 == 0 { &letter } else { &message }],
@@ -89,6 +93,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
             "{command:?}"
         );
     }
+
     for quiet in [
         &["message", "show", &message][..],
         &["dlq", "show", &letter],
@@ -96,11 +101,14 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     ] {
         production(&db, quiet).run().expect_status(0);
     }
+
     assert_eq!(looks(&db, &[]).len(), commands.len());
+
     let kept: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%Maria%'")
         .await;
     assert_eq!(kept, 0, "what was seen is no part of the record");
+
     production(&db, &["audit", "verify"]).run().expect_status(0);
 
     // A look is not a change: it is not on the message's timeline and cannot be undone.
@@ -111,10 +119,12 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         !timeline["data"][0]["timeline"].to_string().contains("look"),
         "{timeline}"
     );
+
     let undone = production(&db, &["undo", "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
     screens.add_text("undo", &undone.stderr);
+
     let look = looks(&db, &[])[0]["operation_id"]
         .as_str()
         .unwrap()
@@ -123,6 +133,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         .run()
         .expect_status(6);
     screens.add_text("undo of a look", &refused.stderr);
+
     let told = production(&db, &["audit", "show", &look])
         .run()
         .expect_status(0);
@@ -140,6 +151,7 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"})))
         .await;
+
     let hold = [
         "dlq",
         "hold",
@@ -149,11 +161,13 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
         "disputed",
         "--yes",
     ];
+
     Whizbang::new(&db)
         .config("[redact]\nkeys = ['iban']")
         .args(hold)
         .run()
         .expect_status(0);
+
     let recorded: String = db
         .scalar("SELECT o::text FROM whizbang_operator.operations AS o")
         .await;
@@ -169,19 +183,23 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
     let db = TestDatabase::new(Era::C).await;
     dead_letter(&db).await;
     dead_letter(&db).await;
+
     let by = ["--where", "payload.customer.name=Maria Lopez"];
     production(&db, &[&["dlq", "export"], &by[..]].concat())
         .run()
         .expect_status(0);
+
     let selection: Value = db
         .scalar("SELECT selection FROM whizbang_operator.operations WHERE action = 'look'")
         .await;
     let filter = json!({"where": ["payload.customer.name=[redacted]"]});
     assert_eq!(selection, json!({"filter": filter, "messages": 2}));
+
     let listed = Whizbang::new(&db)
         .args(["audit", "list"])
         .run()
         .expect_status(0);
+
     screens.add(&listed);
 }
 
@@ -201,6 +219,7 @@ async fn the_policy_says_where_looks_are_recorded() {
         assert!(!shown.expect_status(0).stderr.contains("warning"));
         looks(&db, &[]).len()
     };
+
     let set = |args: &[&str]| {
         let fixed = ["--reason", "agreed", "--yes"];
         let set = Whizbang::new(&db)
@@ -211,10 +230,12 @@ async fn the_policy_says_where_looks_are_recorded() {
         set.run().expect_status(0)
     };
     assert_eq!((look("staging"), look("prod")), (0, 1));
+
     set(&["--never", "--environment", "production"]);
     assert_eq!(look("production"), 1);
     screens.add_text("policy set", set(&["--over", "0"]).stdout);
     assert_eq!((look("staging"), look("production")), (2, 3));
+
     set(&["--over", "1"]);
     assert_eq!(look("staging"), 3);
 }
@@ -236,6 +257,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         assert!(shown.stdout.contains("A-1"), "{}", shown.stdout);
         shown
     };
+
     let warns = |url: &str, why: &str| {
         let told = look("production", url).stderr;
         assert!(
@@ -243,6 +265,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
             "{why}: {told}"
         );
     };
+
     // Whoever may read leaves a record, and needs no right to change anything.
     let (role, reader) = db.create_role().await;
     let grants = Whizbang::new(&db)
@@ -257,6 +280,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         db.operator_url()
     );
     warns(&read_only, "read-only transaction");
+
     let mut busy = db.connect().await;
     sqlx::raw_sql("BEGIN; SELECT FROM whizbang_operator.audit_head FOR UPDATE")
         .execute(&mut busy)
@@ -275,6 +299,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
         "older schema",
         look("production", &db.operator_url()).stderr,
     );
+
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     warns(&db.operator_url(), "whizbang migrate run");
     assert!(

@@ -40,6 +40,7 @@ fn pages() -> Vec<(PathBuf, String)> {
         .map(|name| root().join(name))
         .into_iter()
         .chain(pages);
+
     all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap()))
         .collect()
 }
@@ -67,6 +68,7 @@ fn every_link_leads_somewhere() {
             if link.starts_with("http") {
                 continue;
             }
+
             links += 1;
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() {
@@ -75,6 +77,7 @@ fn every_link_leads_somewhere() {
                 page.parent().unwrap().join(file)
             };
             assert!(target.exists(), "{link} in {}", page.display());
+
             if !heading.is_empty() {
                 let text = std::fs::read_to_string(&target).unwrap();
                 let headings = text.lines().filter(|line| line.starts_with('#'));
@@ -87,6 +90,7 @@ fn every_link_leads_somewhere() {
             }
         }
     }
+
     assert!(links > 20, "{links}");
 }
 
@@ -95,10 +99,12 @@ fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
     let path = format!("{path} {}", command.get_name())
         .trim_start()
         .to_owned();
+
     if !command.has_subcommands() {
         found.push(path);
         return;
     }
+
     command
         .get_subcommands()
         .for_each(|sub| leaves(sub, &path, found));
@@ -109,6 +115,7 @@ fn every_command_is_in_the_manual() {
     let mut commands = Vec::new();
     leaves(&Cli::whole(), "", &mut commands);
     assert!(commands.len() > 30, "{commands:?}");
+
     let missing: Vec<_> = commands
         .iter()
         .filter(|command| !COMMANDS.contains(&format!("`{command}")))
@@ -148,10 +155,12 @@ impl Ids {
         .fetch_all(&mut demo.connect().await)
         .await
         .unwrap();
+
         let of_the_incident = ids
             .iter()
             .map(|id| (end(&id.to_string()), id.to_string()))
             .collect();
+
         Self {
             of_the_incident,
             made: HashMap::new(),
@@ -223,6 +232,7 @@ async fn printed(demo: &Demo, command: &str) -> String {
         .fold(program, |program, (name, value)| program.env(name, value));
     let words = words(command);
     assert_eq!(words[0], "whizbang", "{command}");
+
     let terminal = program.args(&words[1..]).spawn_on_terminal();
     let output = tokio::task::spawn_blocking(|| terminal.finish());
     if command.contains("--canary") {
@@ -233,12 +243,15 @@ async fn printed(demo: &Demo, command: &str) -> String {
                           SELECT message_id FROM wh_outbox
                             WHERE recovered_from_dead_letter_id IS NOT NULL))";
             service.execute(handle).await.unwrap();
+
             if ended {
                 break;
             }
+
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
+
     // Progress appears only on slow runs, and is then erased.
     let lines = output.await.unwrap().stdout;
     lines
@@ -264,6 +277,7 @@ fn lasting(text: &str) -> String {
             let unit = after.starts_with(['s', 'm', 'h', 'd'])
                 && !after[1..].starts_with(char::is_alphanumeric);
             kept.push_str(before);
+
             if alone && unit {
                 kept.push_str("[span]");
                 rest = &after[1..];
@@ -272,7 +286,9 @@ fn lasting(text: &str) -> String {
                 rest = after;
             }
         }
+
         kept.push_str(rest);
+
         // What was 59 seconds ago is a minute ago or now in another run.
         match kept.as_str() {
             "ago" => {}
@@ -280,6 +296,7 @@ fn lasting(text: &str) -> String {
             _ => lasting.push(kept),
         }
     }
+
     // "1h 58m;" is one span, and what follows it stays.
     lasting.dedup_by(|next, before| {
         let one = next.starts_with("[span]") && before == "[span]";
@@ -288,6 +305,7 @@ fn lasting(text: &str) -> String {
         }
         one
     });
+
     lasting.join(" ")
 }
 
@@ -307,6 +325,7 @@ async fn examples_are_what_the_program_prints(name: &str) {
     let text = std::fs::read_to_string(&path).unwrap();
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
+
     let mut known = Ids::of(&demo).await;
     let mut page = String::new();
     let mut different = Vec::new();
@@ -316,22 +335,27 @@ async fn examples_are_what_the_program_prints(name: &str) {
         if line != "```console" {
             continue;
         }
+
         while let Some(command) = lines.next_if(|line| line.starts_with("$ ")) {
             let mut shown = String::new();
             while let Some(line) = lines.next_if(|line| !line.starts_with("$ ") && *line != "```") {
                 shown.extend([line, "\n"]);
             }
+
             let command = known.here(&command[2..]);
             let printed = printed(&demo, &command).await;
             known.learn(&shown, &printed);
+
             if lasting(&shown) != lasting(&printed) {
                 different.push(format!(
                     "$ {command}\n{printed}--- but the page has\n{shown}"
                 ));
             }
+
             page.extend(["$ ", &command, "\n", &printed]);
         }
     }
+
     if blesses() {
         std::fs::write(path, page).unwrap();
     } else {
@@ -388,6 +412,7 @@ fn text_of(svg: &str) -> Vec<String> {
         word.len() > 3 && *word != "just" && word.chars().all(|letter| letter.is_ascii_alphabetic())
     };
     let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
+
     words.into_iter().map(str::to_owned).collect()
 }
 
@@ -408,6 +433,7 @@ fn the_picture_shows_what_the_program_prints() {
     terminal.wait_for("the remedies of the first stuck stream", |screen| {
         screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
     });
+
     let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
     let picture = root().join("docs/triage.svg");
     if blesses() {

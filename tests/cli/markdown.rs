@@ -14,6 +14,7 @@ async fn reports_are_tables_in_which_text_stays_text() {
         .insert(DeadLetter::outbox().error("a | b <img src=x> @everyone\n   at Shop.Run()"))
         .await
         .to_string();
+
     let run = |args: &[&str]| {
         Whizbang::new(&db)
             .args(args)
@@ -33,6 +34,7 @@ async fn reports_are_tables_in_which_text_stays_text() {
             .contains("```\na | b <img src=x> @everyone\n   at Shop.Run()\n```")
     );
     assert_eq!(run(&["poison", "list"]), "No poison candidates found.\n");
+
     for args in [
         &["overview"][..],
         &["check"],
@@ -50,6 +52,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
     let db = TestDatabase::new(Era::EPlus).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     db.insert(DeadLetter::outbox()).await;
+
     let parked = db.insert(Row::outbox()).await.to_string();
     let unparked = db.insert(Row::outbox()).await.to_string();
     let change = |actor: &str, args: &[&str]| {
@@ -59,6 +62,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
             .run()
             .expect_status(0)
     };
+
     change(
         "ann",
         &[
@@ -71,6 +75,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
             "wait for the fix",
         ],
     );
+
     change("bob", &["dlq", "note", &letter, "seen", "--reason", "seen"]);
     change(
         "bob",
@@ -80,6 +85,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
         "bob",
         &["unpark", &unparked, "--reason", "this one is fine"],
     );
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("handover.MD");
     Whizbang::new(&db)
@@ -87,6 +93,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
         .args([&file])
         .run()
         .expect_status(0);
+
     let text = std::fs::read_to_string(file).unwrap();
     let sections: Vec<&str> = text
         .lines()
@@ -96,6 +103,7 @@ async fn the_report_opens_with_what_is_open_and_on_hold() {
         sections[..3],
         ["Needs attention", "On hold", "Actions taken"]
     );
+
     for parts in [
         ["| 2 held dead letters | ann |", "| wait for the fix |"],
         ["| 1 parked message | bob |", "| ask finance |"],
@@ -127,12 +135,14 @@ fn dead_letters_can_be_tried_on_staging() {
             .args(&words[1..])
             .spawn()
     };
+
     [&production, &staging]
         .iter()
         .for_each(|demo| drop(demo.run(&["demo", "start"]).expect_status(0)));
     let [export, import, replay] = commands[..] else {
         panic!("{commands:?}")
     };
+
     run(&production, export).wait().expect_status(0);
     run(&staging, import).wait().expect_status(0);
     let try_build = |line: &str| {
@@ -162,11 +172,13 @@ fn dead_letters_can_be_tried_on_staging() {
         "r",
         "--yes",
     ];
+
     staging
         .command(&["--profile", "demo"])
         .args(promote)
         .run()
         .expect_status(0);
+
     let second = try_build(&replay.replace("@letters.ndjson", "--again --since 1m"));
     assert!(
         second.stdout.contains("JsonException") && second.stderr.contains("failed again"),

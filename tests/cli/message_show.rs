@@ -100,12 +100,14 @@ async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
                 table.name(),
                 format!("now: {}\nnext: {}", message["now"], message["next"]),
             );
+
             if let Some(time_left) = time_left {
                 assert!(
                     message["next"].as_str().unwrap().contains(time_left),
                     "{table:?}: {message}"
                 );
             }
+
             assert_eq!(message["work_rows"].as_array().unwrap().len(), 1);
         }
     }
@@ -123,6 +125,7 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
             .scheduled_in("2m"),
     )
     .await;
+
     db.insert(
         Row::inbox()
             .id(id)
@@ -130,6 +133,7 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
             .column("handler_name", "PlaceOrderHandler"),
     )
     .await;
+
     db.insert(Row::deduplication(id, 3).at("-2h 58m")).await;
     let recovered = time("-90m");
     let died = DeadLetter::outbox()
@@ -141,6 +145,7 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
         .column("recovery_attempts", 1)
         .column("last_recovery_at", recovered);
     let first = db.insert(died).await;
+
     let second = db
         .insert(
             DeadLetter::inbox()
@@ -149,6 +154,7 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
                 .column("next_recovery_at", time("1h")),
         )
         .await;
+
     let message = message(&db, id);
     assert_eq!(
         timeline(&message),
@@ -163,6 +169,7 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
             "due"
         ]
     );
+
     let ids: Vec<_> = message["timeline"]
         .as_array()
         .unwrap()
@@ -190,6 +197,7 @@ async fn a_dead_letter_id_leads_to_its_message(db: TestDatabase) {
     let id = Uuid::now_v7();
     let first = db.insert(DeadLetter::inbox().source(id).at("-2h")).await;
     db.insert(DeadLetter::inbox().source(id).at("-1h")).await;
+
     let message = message(&db, first);
     assert_eq!(message["message_id"], json!(id));
     assert_eq!(
@@ -215,10 +223,12 @@ async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
         .args(["--until", "+2h", "--actor", "ann", "--yes"])
         .run()
         .expect_status(0);
+
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
     assert!(park.stderr.contains(&operation));
+
     let shown = show(&db, operation.parse().unwrap(), &["-o", "json"])
         .expect_status(0)
         .json();
@@ -229,6 +239,7 @@ async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
         .map(|row| row["message_id"].clone())
         .collect();
     assert_eq!(shown, [json!(ids[0]), json!(ids[1])]);
+
     let message = message(&db, ids[0]);
     let entry = message["timeline"]
         .as_array()
@@ -256,6 +267,7 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
             .await
             .unwrap();
     }
+
     for (words, named) in [
         (&["park"][..], row),
         (&["dlq", "hold"], letter),
@@ -269,6 +281,7 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
             .run()
             .expect_status(6);
     }
+
     transaction.rollback().await.unwrap();
     let attempts = |id: Uuid| {
         let message = message(&db, id);
@@ -283,10 +296,12 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
         tried.len() == 1 && tried[0].contains("park") && tried[0].contains("failed"),
         "{tried:?}"
     );
+
     // By its own id and by its message's alike.
     for id in [letter, source] {
         assert_eq!(attempts(id).len(), 2, "{:?}", attempts(id));
     }
+
     // A stream id once passed by mistake does not become a message. For a deleted row, the record
     // is all we have.
     let stream = Uuid::now_v7();
@@ -301,8 +316,10 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
             "r",
             "--yes",
         ];
+
         Whizbang::new(&db).args(note).run().expect_status(6);
     }
+
     let shown = show(&db, stream, &[]).expect_status(6);
     assert!(
         shown
@@ -311,6 +328,7 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
         "{}",
         shown.stderr
     );
+
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"))
         .await;
     assert_eq!(attempts(row).len(), 2);
@@ -322,6 +340,7 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
     let event = db.insert(Row::stored_event(stream, 3).at("-1h")).await;
     let later = db.insert(Row::stored_event(stream, 4)).await;
     db.insert(Row::cursor(stream, Some(later))).await;
+
     let id = db
         .insert(
             Row::perspective_event()
@@ -335,9 +354,11 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
         (&message["message_id"], &message["event_id"]),
         (&json!(id), &json!(event))
     );
+
     for what in ["event stored", "projection moved"] {
         screens.add_text(what, detail(&message, what));
     }
+
     let work = &message["work_rows"][0];
     assert_eq!(
         (&work["perspective_name"], &work["error"]),
@@ -352,6 +373,7 @@ async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
     let waiting = db
         .insert(Row::perspective_event().stream(stream).event(event))
         .await;
+
     let dead = db
         .insert(
             DeadLetter::perspective()
@@ -360,10 +382,12 @@ async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
                 .perspective("Stock"),
         )
         .await;
+
     db.insert(DeadLetter::perspective().stream(stream)).await;
     let message = message(&db, event);
     assert_eq!(message["work_rows"][0]["message_id"], json!(waiting));
     screens.add_text("dead-lettered", detail(&message, "dead-lettered"));
+
     let dead_ids = message["timeline"]
         .as_array()
         .unwrap()
@@ -389,6 +413,7 @@ async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabas
         screens.add_text("not stamped", detail(&message(&db, event), "event stored"));
         return;
     }
+
     let lost = db.insert(Row::stored_event(stream, 1)).await;
     let reaped = db
         .insert(Row::stored_event(stream, 2).column("flags", 8))
@@ -409,6 +434,7 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
                 .failed("boom"),
         )
         .await;
+
     db.insert(Row::schedule_run(schedule, id).column("error_message", "no connection"))
         .await;
     let waiting = message(&db, id);
@@ -416,9 +442,11 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
         timeline(&waiting),
         ["schedule fired", "queued", "schedule fires", "parked"]
     );
+
     for what in ["schedule fired", "schedule fires"] {
         screens.add_text(what, detail(&waiting, what));
     }
+
     screens.add_text("next", &waiting["next"]);
     assert!(
         waiting["next"]
@@ -427,6 +455,7 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
             .contains(&schedule.to_string()),
         "{waiting}"
     );
+
     let dead = db
         .insert(DeadLetter::outbox().occurrence_of(schedule, 1))
         .await;
@@ -448,6 +477,7 @@ async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
         "UPDATE wh_outbox SET event_data = jsonb_build_object('blob', repeat('y', 20000000))",
     )
     .await;
+
     let plain = show(&db, id, &["-o", "json"]).expect_status(0);
     assert!(plain.stdout.len() < 5_000, "{}", plain.stdout.len());
     assert_eq!(plain.json()["data"][0]["body"], Value::Null);
@@ -472,6 +502,7 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
            'metadata', '{{}}'::jsonb)"
     ))
     .await;
+
     for (id, place) in [
         (work, "work row"),
         (event, "event store"),
@@ -484,6 +515,7 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
                 _ => "SELECT envelope::text FROM wh_dead_letters".to_owned(),
             })
             .await;
+
         let raw = show(&db, id, &["--raw", "-o", "json"]).expect_status(0);
         assert!(
             raw.stdout.contains(&format!("\"body\":{stored},")),
@@ -491,11 +523,13 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
             raw.stdout
         );
         assert_eq!(raw.json()["data"][0]["body_from"], place);
+
         let table = show(&db, id, &["--raw"]).expect_status(0).stdout;
         assert!(
             table.contains(forty) && !table.contains('\u{202e}'),
             "{place}: {table}"
         );
+
         for args in [
             &["--payload"][..],
             &["--payload", "-o", "json"],
@@ -527,6 +561,7 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
     let schedule = db.insert(Row::schedule(1)).await;
     let id = db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
     db.insert(Row::schedule_run(schedule, id)).await;
+
     let quiet = show(&db, id, &["-o", "json"]).expect_status(0);
     assert!(
         !quiet.stderr.contains("wh_schedule_runs"),
@@ -538,6 +573,7 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
         "{}",
         quiet.stdout
     );
+
     // 68 MB in rows that fill a page each; without compression or a TOAST table that is quick.
     db.execute(
         "ALTER TABLE wh_schedule_runs ALTER COLUMN error_message SET STORAGE PLAIN;
@@ -546,6 +582,7 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
            FROM generate_series(1, 8300)",
     )
     .await;
+
     let mut large = vec!["wh_schedule_runs"];
     // Era E has no such table.
     if db.era() < Era::E {
@@ -556,12 +593,15 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
              FROM generate_series(1, 8300)",
         )
         .await;
+
         large.push("wh_receptor_processing");
     }
+
     let output = show(&db, id, &["-o", "json"]).expect_status(0);
     for table in large {
         assert!(output.stderr.contains(table), "{}", output.stderr);
     }
+
     let message = &output.json()["data"][0];
     assert_eq!(message["message_id"], json!(id));
     assert!(!timeline(message).contains(&"schedule fired"), "{message}");
@@ -577,6 +617,7 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
          INSERT INTO {BILLING}.wh_outbox SELECT * FROM moved"
     ))
     .await;
+
     let services = |id: Uuid| {
         let output = show(&db, id, &["--all-schemas", "-o", "json"])
             .expect_status(0)
@@ -586,6 +627,7 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
             .collect::<Vec<_>>()
     };
     assert_eq!(services(ours), ["orders_svc"]);
+
     // Era B: the dead letter is in public; elsewhere the service that keeps it shows too.
     let expected = if db.era() == Era::B {
         vec![BILLING]
@@ -593,6 +635,7 @@ async fn a_message_is_found_in_the_service_that_has_it(db: TestDatabase) {
         vec![BILLING, "orders_svc"]
     };
     assert_eq!(services(theirs), expected);
+
     if db.era() == Era::B {
         db.execute(&format!("DELETE FROM {BILLING}.wh_outbox"))
             .await;
@@ -644,6 +687,7 @@ async fn a_lease_without_an_end_is_said_to_end_never(db: TestDatabase) {
         let message = message(&db, id);
         let next = message["next"].to_string();
         screens.add_text("next", &next);
+
         let command = format!("`whizbang release-lease {id}{steal} --reason '..'`");
         assert!(next.contains(&command), "{next}");
     }
@@ -659,6 +703,7 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
                 .body(body),
         )
         .await;
+
     let promoted = Whizbang::new(&db)
         .args([
             "promote",
@@ -671,6 +716,7 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         ])
         .run()
         .expect_status(0);
+
     let printed = promoted
         .stderr
         .lines()
@@ -679,6 +725,7 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         .into_iter()
         .chain(printed.expect(&promoted.stderr).1.split(' '));
     let report = Whizbang::new(&db).args(words).run().expect_status(0).stdout;
+
     for told in [
         &id.to_string(),
         "build-7",
@@ -688,7 +735,9 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
     ] {
         assert!(report.contains(told), "{told}: {report}");
     }
+
     assert!(!report.contains("hunter2"), "{report}");
+
     let json = Whizbang::new(&db)
         .args(["message", "report", &id.to_string(), "-o", "json"])
         .run();

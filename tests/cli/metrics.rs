@@ -29,6 +29,7 @@ impl Metrics {
         wanted
             .entry("service".to_owned())
             .or_insert_with(|| SCHEMA.to_owned());
+
         self.0.get(&(name.to_owned(), wanted)).copied()
     }
 
@@ -51,6 +52,7 @@ fn is_name(text: &str, colon: bool) -> bool {
 #[track_caller]
 fn parse(text: &str) -> Metrics {
     assert!(text.ends_with('\n'), "{text}");
+
     let mut helped = BTreeSet::new();
     let mut typed = BTreeMap::new();
     let mut closed = BTreeSet::new();
@@ -61,10 +63,12 @@ fn parse(text: &str) -> Metrics {
             let (word, rest) = comment.split_once(' ').unwrap();
             let (name, rest) = rest.split_once(' ').unwrap();
             assert!(is_name(name, true), "{line}");
+
             if name != current {
                 closed.insert(std::mem::replace(&mut current, name.to_owned()));
                 assert!(!closed.contains(name), "{name} is in two places");
             }
+
             match word {
                 "HELP" => {
                     assert!(helped.insert(name.to_owned()) && !rest.is_empty(), "{line}");
@@ -80,8 +84,10 @@ fn parse(text: &str) -> Metrics {
                 }
                 _ => panic!("{line}"),
             }
+
             continue;
         }
+
         let (name, rest) = line
             .split_once('{')
             .unwrap_or_else(|| panic!("no labels: {line}"));
@@ -90,11 +96,13 @@ fn parse(text: &str) -> Metrics {
             "{line}"
         );
         assert!(helped.contains(name) && typed.contains_key(name), "{line}");
+
         let mut labels = Labels::new();
         let mut rest = rest;
         while !rest.starts_with('}') {
             let (key, value) = rest.split_once("=\"").unwrap_or_else(|| panic!("{line}"));
             assert!(is_name(key, false) && !key.starts_with("__"), "{line}");
+
             let mut end = 0;
             while !value[end..].starts_with('"') {
                 end += if value[end..].starts_with('\\') {
@@ -103,15 +111,18 @@ fn parse(text: &str) -> Metrics {
                     value[end..].chars().next().unwrap().len_utf8()
                 };
             }
+
             assert!(
                 labels
                     .insert(key.to_owned(), unescape(&value[..end], true))
                     .is_none(),
                 "{line}"
             );
+
             rest = &value[end + 1..];
             rest = rest.strip_prefix(',').unwrap_or(rest);
         }
+
         let value: f64 = rest[1..]
             .strip_prefix(' ')
             .unwrap()
@@ -129,6 +140,7 @@ fn parse(text: &str) -> Metrics {
             "twice: {line}"
         );
     }
+
     Metrics(found)
 }
 
@@ -147,6 +159,7 @@ fn unescape(text: &str, quotes: bool) -> String {
             c => c,
         });
     }
+
     plain
 }
 
@@ -175,6 +188,7 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
         )
         .await
         .to_string();
+
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     db.insert(Row::inbox().at("-1m")).await;
     let odd = "a\"b\\c\nd";
@@ -188,6 +202,7 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
         db.insert(DeadLetter::outbox().reason(reason).message_type(name))
             .await;
     }
+
     db.insert(DeadLetter::outbox().status(4)).await;
     let park = Whizbang::new(&db).args(["park", &id, "--reason", "r", "--yes"]);
     park.run().expect_status(0);
@@ -195,9 +210,11 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
         metrics(&db, &[]).of("whizbang_open_findings", &[("severity", "warning")]),
         None
     );
+
     db.insert(Row::inbox().attempts(11)).await;
     let check = Whizbang::new(&db).args(["invariant", "check", "past-cap-without-error"]);
     check.run().expect_status(1);
+
     let all = metrics(&db, &[]);
     for (name, labels, value) in [
         (
@@ -269,6 +286,7 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
     ] {
         assert_eq!(all.of(name, labels), Some(value), "{name} {labels:?}");
     }
+
     let age = all
         .of(
             "whizbang_oldest_waiting_row_age_seconds",
@@ -276,6 +294,7 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
         )
         .unwrap();
     assert!((3600.0..3700.0).contains(&age), "{age}");
+
     let collected = all.of("whizbang_collected_timestamp_seconds", &[]).unwrap();
     let now: f64 = db.scalar("SELECT extract(epoch FROM now())::float8").await;
     assert!((now - collected).abs() < 60.0, "{collected}");
@@ -294,6 +313,7 @@ async fn the_number_of_type_labels_is_limited() {
             db.insert(DeadLetter::outbox().message_type(name)).await;
         }
     }
+
     let name = "whizbang_unrecovered_dead_letters_by_type";
     for (types, labels, other) in [("2", &["A", "B", "other"][..], 2.0), ("0", &["other"], 7.0)] {
         let all = metrics(&db, &["--types", types]);
@@ -310,6 +330,7 @@ async fn what_a_service_does_not_have_has_no_samples() {
     let db = TestDatabase::new(Era::A).await;
     db.execute("DROP SCHEMA IF EXISTS whizbang_operator CASCADE")
         .await;
+
     let all = metrics(&db, &[]);
     for name in [
         "whizbang_dead_letters",
@@ -318,6 +339,7 @@ async fn what_a_service_does_not_have_has_no_samples() {
     ] {
         assert!(all.values(name, "service").is_empty(), "{name}");
     }
+
     assert_eq!(all.values("whizbang_work_rows", "table").len(), 3);
 }
 
@@ -340,14 +362,17 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
     let write = || Whizbang::new(&db).args(["metrics", "--textfile", path.to_str().unwrap()]);
     let output = write().run().expect_status(0);
     assert_eq!(output.stdout, "");
+
     let first = std::fs::read_to_string(&path).unwrap();
     parse(&first);
     assert_eq!(
         std::fs::metadata(&path).unwrap().permissions().mode() & 0o777,
         0o644
     );
+
     write().args(["--schema", "nowhere"]).run().expect_status(7);
     assert_eq!(std::fs::read_to_string(&path).unwrap(), first);
+
     db.insert(Row::outbox()).await;
     write().run().expect_status(0);
     assert_ne!(
@@ -360,10 +385,12 @@ async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
         1,
         "nothing else is left"
     );
+
     let nowhere = Whizbang::new(&db)
         .args(["metrics", "--textfile", "/nowhere/x.prom"])
         .run();
     assert_eq!(nowhere.status, 74);
+
     let format = Whizbang::new(&db)
         .args(["metrics", "-o", "json"])
         .run()
@@ -404,6 +431,7 @@ async fn services_of_the_same_name_are_told_apart_by_their_database() {
             .expect_status(0)
             .stdout;
         let samples = text.lines().filter(|line| !line.starts_with('#'));
+
         samples
             .map(|line| line.rsplit_once(' ').unwrap().0.to_owned())
             .collect()

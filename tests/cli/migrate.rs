@@ -64,12 +64,14 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     child
         .stdin
         .take()
         .unwrap()
         .write_all(script.as_bytes())
         .unwrap();
+
     let output = child.wait_with_output().unwrap();
     Output {
         args: String::new(),
@@ -93,6 +95,7 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let before = db.checksum_wh_tables().await;
     assert!(!up_to_date(&db));
+
     let report = run(&db, &[]).expect_status(0).json();
     let summary = &report["summary"];
     assert_eq!(
@@ -102,6 +105,7 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
     );
     assert!(up_to_date(&db));
     assert_eq!(before, db.checksum_wh_tables().await);
+
     let homes: Vec<String> = db
         .scalar(
             "SELECT array_agg(n.nspname::text)
@@ -110,6 +114,7 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
         )
         .await;
     assert_eq!(homes, ["whizbang_operator"]);
+
     let record: String = db
         .scalar(
             "SELECT o.action || ' ' || o.state || ' ' || o.service || ' ' || o.reason || ' ' ||
@@ -126,6 +131,7 @@ async fn run_is_idempotent() {
     let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     run(&db, &[]).expect_status(0);
+
     let again = run(&db, &[]).expect_status(0);
     assert_eq!(again.json()["summary"]["matched"].as_u64(), Some(0));
     screens.add_text("stderr", &again.stderr);
@@ -152,9 +158,11 @@ async fn runs_at_the_same_time_apply_each_migration_once() {
     };
     let programs = [program(), program(), program(), program()];
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
+
     for process in running {
         process.wait().expect_status(0);
     }
+
     assert!(up_to_date(&db));
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
@@ -168,6 +176,7 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
     let db = TestDatabase::empty().await;
     migrate(&db, &["run", "--yes"]).expect_status(2);
     migrate(&db, &["run", "--reason", "x"]).expect_status(5);
+
     let preview = migrate(&db, &["run", "--reason", "x", "--dry-run", "-o", "json"])
         .expect_status(0)
         .json();
@@ -176,6 +185,7 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
         Some(migrations()),
         "{preview}"
     );
+
     let another = (migrations() + 1).to_string();
     migrate(
         &db,
@@ -193,11 +203,13 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
+
     let plan = migrate(&db, &["plan"]).expect_status(0);
     assert!(
         db.scalar::<bool>("SELECT to_regnamespace('whizbang_operator') IS NULL")
             .await
     );
+
     psql(&db, &plan.stdout).expect_status(0);
     assert!(up_to_date(&db));
     assert_eq!(
@@ -205,6 +217,7 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
         Some(0)
     );
     screens.add(&migrate(&db, &["plan"]).expect_status(0));
+
     // Running the plan gives the same schema as `migrate run`.
     let id = db.insert(Row::outbox()).await;
     let words = ["park", "--yes", "--reason", "x"];
@@ -221,6 +234,7 @@ async fn psql_can_run_a_stand_alone_plan() {
     let plan = migrate(&db, &["plan", "--stand-alone", "--schema", "Odd \"name"]).expect_status(0);
     psql(&db, &plan.stdout).expect_status(0);
     assert!(up_to_date(&db));
+
     Whizbang::new(&db)
         .args(["dlq", "list"])
         .run()
@@ -236,6 +250,7 @@ async fn a_stand_alone_run_serves_an_empty_database() {
             .scalar("SELECT service FROM whizbang_operator.operations")
             .await;
         assert_eq!(home, schema);
+
         Whizbang::new(&db)
             .args(["dlq", "list"])
             .run()
@@ -259,10 +274,12 @@ async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
         db.scalar::<bool>("SELECT to_regnamespace('another') IS NULL")
             .await
     );
+
     let recorded: String = db
         .scalar("SELECT string_agg(state, ',') FROM whizbang_operator.operations")
         .await;
     assert_eq!(recorded, "refused");
+
     // Nor is a schema taken over that a service migrates itself.
     db.execute(
         "INSERT INTO wh_schema_migrations (file_name, content_hash, version_id) \
@@ -280,6 +297,7 @@ async fn keep_rows(db: &TestDatabase) -> Vec<String> {
              WHERE relnamespace = 'orders'::regnamespace AND relkind = 'r'",
         )
         .await;
+
     db.execute("CREATE SCHEMA kept").await;
     for table in &tables {
         db.execute(&format!(
@@ -287,6 +305,7 @@ async fn keep_rows(db: &TestDatabase) -> Vec<String> {
         ))
         .await;
     }
+
     tables
 }
 
@@ -299,6 +318,7 @@ async fn lost(db: &TestDatabase, table: &str) -> i64 {
         }
         _ => &format!("SELECT to_jsonb(t) AS row FROM orders.{table} AS t"),
     };
+
     let sql = format!(
         "SELECT count(*) FROM (
          SELECT row FROM kept.of_{table}
@@ -319,6 +339,7 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
              SELECT event_id, event_id, 'kept', stream_id FROM orders.wh_event_store LIMIT 1",
         )
         .await;
+
         let tables = keep_rows(&db).await;
         let before = db.checksum_wh_tables().await;
 
@@ -326,6 +347,7 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
             .await;
         let refused = run(&db, &["--stand-alone"]).expect_status(6).json();
         assert_eq!(refused["data"][0]["code"], "instances-alive", "{refused}");
+
         db.execute(
             "UPDATE orders.wh_service_instances i
                SET last_heartbeat_at = (row ->> 'last_heartbeat_at')::timestamptz
@@ -338,17 +360,21 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
             .json();
         screens.add_text("message", &preview["data"][0]["message"]);
         assert_eq!(before, db.checksum_wh_tables().await);
+
         if by_plan {
             let plan = migrate(&db, &["plan", "--stand-alone"]).expect_status(0);
             psql(&db, &plan.stdout).expect_status(0);
         } else {
             run(&db, &["--stand-alone"]).expect_status(0);
         }
+
         for table in &tables {
             assert_eq!(lost(&db, table).await, 0, "{table}");
         }
+
         let again = run(&db, &["--stand-alone"]).expect_status(0).json();
         assert_eq!(again["summary"]["matched"], 0, "{again}");
+
         // It works as a new one does.
         let letter: Uuid = db
             .scalar(
@@ -357,12 +383,14 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
                    ORDER BY dead_letter_id DESC LIMIT 1",
             )
             .await;
+
         let words = ["replay", "--allow-out-of-order", "--yes", "--reason", "x"];
         Whizbang::new(&db)
             .args(words)
             .args([letter.to_string()])
             .run()
             .expect_status(0);
+
         Whizbang::new(&db)
             .args(["audit", "verify"])
             .run()
@@ -378,6 +406,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     db.execute(kept).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE; CREATE SCHEMA whizbang_operator")
         .await;
+
     let older = concat!(
         "SET search_path = whizbang_operator, pg_temp;",
         include_str!("../../migrations/operator/0001_operations.sql"),
@@ -393,6 +422,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
          SELECT append_audit(operation_id) FROM operations"
     ))
     .await;
+
     let id = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let changes: [&[&str]; 4] = [
@@ -401,12 +431,14 @@ async fn an_older_schema_is_upgraded_with_its_records() {
         &["replay", &letter],
         &["replay", "--all"],
     ];
+
     let act = |args: &[&str]| {
         Whizbang::new(&db)
             .args(args.iter().copied())
             .args(["--yes", "--reason", "r"])
             .run()
     };
+
     let before = db.checksum_wh_tables().await;
     for change in changes {
         let refused = act(change).expect_status(7);
@@ -416,7 +448,9 @@ async fn an_older_schema_is_upgraded_with_its_records() {
             refused.stderr
         );
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     let look = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
     let refused = look(&["audit", "verify"]).expect_status(7);
     assert!(
@@ -424,6 +458,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
         "{}",
         refused.stderr
     );
+
     look(&["dlq", "list"]).expect_status(0);
     look(&["message", "show", &id]).expect_status(0);
 
@@ -431,6 +466,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
         run(&db, &[]).expect_status(0).json()["summary"]["done"].as_u64(),
         Some(migrations() - 1)
     );
+
     look(&["audit", "verify"]).expect_status(0);
     act(&["park", &id]).expect_status(0);
     look(&["audit", "verify"]).expect_status(0);
@@ -439,6 +475,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
          UPDATE whizbang_operator.items SET message = 'x' WHERE ordinal = 1",
     )
     .await;
+
     look(&["audit", "verify"]).expect_status(1);
 }
 
@@ -449,9 +486,11 @@ async fn a_newer_or_edited_migration_stops_everything() {
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'")
         .await;
     screens.add(&run(&db, &[]).expect_status(7));
+
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET version = 9000 WHERE version = 1")
         .await;
     screens.add(&run(&db, &[]).expect_status(7));
+
     migrate(&db, &["plan"]).expect_status(7);
     let states = migrate(&db, &["status", "-o", "csv"])
         .expect_status(0)
@@ -501,18 +540,22 @@ async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
         screens.add_text(&[&dry, args].concat().join(" "), &told);
         told
     };
+
     let db = TestDatabase::empty().await;
     let asks = |told: &str| told.contains("--yes");
     let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(asks(&told), "{told}");
+
     let told = preview(Whizbang::new(&db).by_owner(), &["--expect", "70"]);
     assert!(!asks(&told), "{told}");
+
     let db = TestDatabase::new(Era::C).await;
     let told = preview(
         Whizbang::new(&db).by_owner(),
         &["--stand-alone", "--schema", "another"],
     );
     assert!(!asks(&told), "{told}");
+
     let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(!asks(&told), "{told}");
 }
@@ -523,6 +566,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let proxy = Proxy::to(&db.tcp_url());
     proxy.lose_the_answer_to_commit();
+
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
     let output = program
         .args(["migrate", "run", "--yes", "--reason", "set up"])
@@ -530,6 +574,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
         .expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
     assert!(up_to_date(&db));
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -567,5 +612,6 @@ async fn grants_quote_what_they_name() {
         "{}",
         output.stdout
     );
+
     migrate(&db, &["grants", "--role", " "]).expect_status(2);
 }

@@ -12,6 +12,7 @@ fn printed(name: &str, line: &str) -> String {
         .env_clear()
         .output()
         .unwrap();
+
     // Manual pages escape hyphens.
     String::from_utf8([output.stdout, output.stderr].concat())
         .unwrap()
@@ -28,6 +29,7 @@ fn whatever_is_printed_names_the_program_as_it_was_started() {
         "dlq lisst",
         "--profile demo dlq list",
     ];
+
     for line in lines.into_iter().chain(["man", "man dlq list"]) {
         let text = printed("/usr/bin/whizbang-ops", line);
         assert!(text.contains("whizbang-ops "), "{line}: {text}");

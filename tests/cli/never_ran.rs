@@ -30,14 +30,17 @@ async fn a_settled_dead_letter_is_not_shown_as_replayed() {
         .await
         .to_string();
     db.execute(SETTLE).await;
+
     let shown = json(&db, &["dlq", "show", &id])["data"][0].clone();
     assert_eq!(
         (&shown["status"], &shown["never_ran"]),
         (&"recovered".into(), &true.into())
     );
+
     for args in [&["message", "show", &id][..], &["find", &id]] {
         screens.add_text(&args.join(" "), format!("{:#}", json(&db, args)["data"]));
     }
+
     assert_eq!(
         json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"],
         1
@@ -58,14 +61,17 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
         )
         .await
         .to_string();
+
     Whizbang::new(&db)
         .args(["dlq", "retry-by-service", &id, "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
+
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
         .await;
     db.execute(SETTLE).await;
+
     let outcome = json(&db, &["operation", "watch", &operation]);
     assert_eq!(
         (

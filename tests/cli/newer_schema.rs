@@ -33,6 +33,7 @@ fn found(db: &TestDatabase) -> (String, String) {
         .iter()
         .find(|one| one["check"] == "unknown-schema")
         .unwrap();
+
     (
         found["status"].as_str().unwrap().to_owned(),
         found["finding"].as_str().unwrap().to_owned(),
@@ -43,11 +44,14 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     let mut screens = Screens::new();
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7")
         .await;
+
     let list = run(&db, &["poison", "list"]).expect_status(0);
     screens.add_text("poison list", &list.stderr);
+
     let (status, finding) = found(&db);
     assert_eq!(status, "warning");
     screens.add_text("finding", finding);
+
     let before = db.checksum_wh_tables().await;
     found(&db);
     assert_eq!(
@@ -59,11 +63,13 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     change(&db, &["promote", "--generation", "1", &id.to_string()]).expect_status(0);
     change(&db, &["replay", "--allow-out-of-order", &id.to_string()]).expect_status(0);
+
     let tier: i32 = db
         .scalar(&format!(
             "SELECT tier FROM wh_outbox WHERE message_id = '{id}'"
         ))
         .await;
+
     assert_eq!(tier, 7);
 }
 
@@ -77,9 +83,11 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
            EXECUTE FUNCTION give_up()",
     )
     .await;
+
     let (status, finding) = found(&db);
     assert_eq!(status, "problem");
     screens.add_text("finding", finding);
+
     let parked = db
         .insert(Row::outbox().stream(Uuid::now_v7()))
         .await
@@ -92,6 +100,7 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
         refused.stderr
     );
     assert_eq!(db.checksum_wh_tables().await, before);
+
     change(&db, &["park", "--allow-unknown-schema", &parked]).expect_status(0);
     let row = WorkTable::Outbox;
     let parked: bool = db
@@ -100,5 +109,6 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
             row.name()
         ))
         .await;
+
     assert!(parked);
 }

@@ -37,6 +37,7 @@ async fn give_up_120(db: &TestDatabase) {
             .column("operator_disposition", 3),
     )
     .await;
+
     db.execute(
         "INSERT INTO wh_dead_letters
          SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(),
@@ -63,6 +64,7 @@ async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: Test
             json!([1, 1]),
             "{limit:?}"
         );
+
         db.execute("DELETE FROM wh_outbox; DELETE FROM wh_dead_letters WHERE recovery_status <> 4")
             .await;
     }
@@ -102,6 +104,7 @@ async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
         &["dlq", "hold", "--override-disposition"],
         &["replay", "--override-disposition"],
     ];
+
     for words in commands {
         let words = [words, &["--all"]].concat();
         assert_eq!(counts(change(&db, &words)), json!([1, 1]), "{words:?}");

@@ -24,6 +24,7 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
             "--actor",
             "ana",
         ];
+
         Whizbang::new(&db)
             .args(args.iter().copied())
             .args(why)
@@ -35,6 +36,7 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
     run(&["dlq", "hold", &message]);
     run(&["dlq", "retry-by-service", &message]);
     run(&["dlq", "note", &message, "they answered"]);
+
     let source: Uuid = message.parse().unwrap();
     let newer = db.insert(DeadLetter::alone().source(source).at("5m")).await;
     run(&[

@@ -40,6 +40,7 @@ impl Webhook {
                     .map(Result::unwrap)
                     .take_while(|line| !line.is_empty())
                     .collect();
+
                 let length = headers.iter().find_map(|line| {
                     line.to_lowercase()
                         .strip_prefix("content-length: ")?
@@ -52,6 +53,7 @@ impl Webhook {
                     .lock()
                     .unwrap()
                     .push(serde_json::from_slice(&body).unwrap());
+
                 let answer = answers.lock().unwrap().pop_front().unwrap_or("200 OK");
                 write!(
                     stream.get_mut(),
@@ -60,6 +62,7 @@ impl Webhook {
                 .unwrap();
             }
         });
+
         webhook
     }
 
@@ -79,6 +82,7 @@ impl Webhook {
             "{}",
             output.stderr
         );
+
         (output, std::mem::take(&mut self.posts.lock().unwrap()))
     }
 
@@ -113,9 +117,11 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
         .args(["migrate", "grants", "--read-only", "--role", &role])
         .run();
     db.psql(&grants.stdout).expect_status(0);
+
     let webhook = Webhook::start();
     let reader = || Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url);
     assert_eq!(webhook.check(reader()), (0, vec![]));
+
     add_dead_letters(&db, 2).await;
     let (_, posts) = webhook.run(reader(), "json", &["check", "dead-letters"]);
     assert_eq!(
@@ -126,6 +132,7 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
         posts[0]["tenants"],
         json!([{"tenant": "<!channel> acme", "dead_letters": 2}])
     );
+
     add_dead_letters(&db, 1).await;
     assert_eq!(webhook.check(reader()), (1, vec![]));
     assert_eq!(
@@ -133,8 +140,10 @@ async fn a_read_only_job_posts_once_again_if_worse_and_once_when_it_clears() {
         (1, vec![json!("problem")]),
         "each role has its own state"
     );
+
     add_dead_letters(&db, 1).await;
     assert_eq!(webhook.check(reader()), (1, vec![json!("worse")]));
+
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(webhook.check(reader()), (0, vec![json!("resolved")]));
     assert_eq!(webhook.check(reader()), (0, vec![]));
@@ -156,6 +165,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
         "429 Wait\r\nRetry-After: 1",
         "429 Wait\r\nRetry-After: 600",
     ]);
+
     let (output, _) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
     assert!(
         output.stdout.starts_with("WHIZBANG WARNING")
@@ -178,6 +188,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
         (1, vec![]),
         "a long wait outlasts it"
     );
+
     db.execute(
         "UPDATE whizbang_operator.notifications SET posted = posted || '{\"not_before\": 0}'",
     )
@@ -187,6 +198,7 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
         (1, vec![json!("problem")])
     );
     assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![]));
+
     for (check, status) in [("dead-letters", 1), ("backlog", 0)] {
         let unknown = Whizbang::new(&db)
             .args(["check", check, "--notify", "typo"])
@@ -206,6 +218,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
     add_dead_letters(&db, 1).await;
     let webhook = Webhook::start();
     assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("problem")]);
+
     let acknowledge = [
         "check",
         "--ack",
@@ -218,6 +231,7 @@ async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
         "ada",
     ];
     Whizbang::new(&db).args(acknowledge).run().expect_status(0);
+
     let (_, posts) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
     assert!(
         posts[0]["notes"][0]
@@ -239,6 +253,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
         seen.display()
     );
     std::fs::write(&file, step).unwrap();
+
     let webhook = Webhook::start();
     let run = || {
         webhook
@@ -249,6 +264,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
             )
             .1
     };
+
     for _ in 0..2 {
         add_dead_letters(&db, 1).await;
         assert_eq!(
@@ -256,6 +272,7 @@ async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
             "whizbang dlq list --fail-if-found"
         );
     }
+
     assert_eq!(run(), Vec::<Value>::new());
 }
 
@@ -265,10 +282,12 @@ async fn without_stored_state_every_run_posts_and_says_so() {
     add_dead_letters(&db, 1).await;
     db.execute("DROP FUNCTION whizbang_operator.notification_state")
         .await;
+
     let webhook = Webhook::start();
     let down = || {
         Whizbang::without_database().env("WHIZBANG_DATABASE_URL", "postgres://ann:pw@127.0.0.1:1/x")
     };
+
     for (program, status) in [
         (Whizbang::new(&db), 1),
         (Whizbang::new(&db), 1),
@@ -300,6 +319,7 @@ async fn text_from_the_database_stays_text_and_payloads_stay_home() {
         "<!here> [x](y) password=hunter2",
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
+
     let webhook = Webhook::start();
     let slack = webhook
         .run(Whizbang::new(&db), "slack", &["report"])
@@ -312,6 +332,7 @@ async fn text_from_the_database_stays_text_and_payloads_stay_home() {
             && !slack.contains("<!"),
         "{slack}"
     );
+
     let teams = webhook
         .run(Whizbang::new(&db), "teams", &["report"])
         .1
@@ -325,6 +346,7 @@ async fn text_from_the_database_stays_text_and_payloads_stay_home() {
             .all(|block| block["inlines"][0]["type"] == "TextRun")
             && teams.to_string().contains("[x](y)")
     );
+
     for secret in ["PAYLOAD", "hunter2"] {
         assert!(
             !slack.contains(secret) && !teams.to_string().contains(secret),
@@ -344,6 +366,7 @@ async fn a_runbook_posts_the_step_that_failed() {
         "name = 'nightly'\n[[step]]\nname = 'look'\nrun = ['dlq', 'list', '--fail-if-found']",
     )
     .unwrap();
+
     let webhook = Webhook::start();
     let run = || {
         webhook
@@ -359,6 +382,7 @@ async fn a_runbook_posts_the_step_that_failed() {
         "whizbang dlq list --fail-if-found"
     );
     assert_eq!(run(), Vec::<Value>::new());
+
     db.execute("DELETE FROM wh_dead_letters").await;
     assert_eq!(run()[0]["event"], "resolved");
 }

@@ -40,6 +40,7 @@ async fn in_encoding(encoding: &str) -> TestDatabase {
          WHERE datname = current_database()"
     ))
     .await;
+
     db.hang_up();
     db
 }
@@ -53,6 +54,7 @@ async fn find_searches_documents_of_any_depth() {
            ('{"p":{"ref":"TREE-1","c":' || repeat('{"c":[', 200) || '"LEAF-2"' || repeat(']}', 200) || '}}')::jsonb"#,
     )
     .await;
+
     for text in ["TREE-1", "LEAF-2"] {
         assert_eq!(rows(&db, &format!("find {text}")).len(), 1, "{text}");
     }
@@ -67,6 +69,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         r"UPDATE wh_dead_letters SET error_text = E'ung\xfcltig' WHERE dead_letter_id = '{odd}'"
     ))
     .await;
+
     for (line, count) in [
         ("dlq list", 2),
         ("dlq groups", 2),
@@ -79,6 +82,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
     ] {
         assert_eq!(rows(&db, line).len(), count, "{line}");
     }
+
     // An export is exact or fails.
     let export = whizbang(&db, "dlq export").run().expect_status(1);
     assert!(
@@ -86,6 +90,7 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         "{}",
         export.stderr
     );
+
     let doctor = rows(&db, "doctor");
     let encoding = doctor
         .iter()
@@ -111,6 +116,7 @@ async fn our_sql_works_in_other_encodings() {
             .run()
             .expect_status(0);
         assert_eq!(rows(&db, "dlq list --error-contains timeout").len(), 1);
+
         whizbang(&db, &format!("replay {id} --reason fixed --yes"))
             .run()
             .expect_status(0);
@@ -128,6 +134,7 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
          deterministic = false)",
     )
     .await;
+
     for (table, error) in [
         ("wh_dead_letters", "error_text"),
         ("wh_dead_letters", "operator_notes"),
@@ -140,6 +147,7 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
             .await;
         }
     }
+
     for list in ["dlq list", "dlq groups", "poison list"] {
         for filter in [
             "--error-contains timeout",
@@ -153,7 +161,9 @@ async fn text_filters_work_under_a_nondeterministic_collation() {
             );
         }
     }
+
     assert_eq!(rows(&db, "find timeout").len(), 2);
+
     for verb in ["dlq hold", "dlq unhold", "replay"] {
         whizbang(&db, &format!("{verb} {id} --reason test --yes"))
             .run()
@@ -173,6 +183,7 @@ async fn backslashes_mean_the_same_without_standard_conforming_strings() {
     let before = grants();
     set(&db, "standard_conforming_strings = off").await;
     assert_eq!(grants(), before);
+
     let config = "[[invariant]]\nname = 'plain'\n\
                   query = 'SELECT 1 AS key FROM pg_settings WHERE name = \
                   $$standard_conforming_strings$$ AND setting = $$off$$'";
@@ -188,6 +199,7 @@ async fn an_answer_survives_the_idle_session_timeout() {
     let id = db.insert(DeadLetter::outbox()).await;
     let hold = whizbang(&db, &format!("dlq hold {id} --reason wait"));
     set(&db, "idle_session_timeout = '1s'").await;
+
     let mut terminal = hold.spawn_on_terminal();
     terminal.expect("[y/N]");
     db.until(NO_SESSION).await;
@@ -227,6 +239,7 @@ async fn a_failed_edit_keeps_the_text() {
             .env("TMPDIR", folder.path())
             .spawn_on_terminal()
             .finish();
+
         let draft = std::fs::read_dir(folder.path())
             .unwrap()
             .next()
@@ -238,8 +251,10 @@ async fn a_failed_edit_keeps_the_text() {
             output.stdout.contains(draft.to_str().unwrap()),
             "{output:?}"
         );
+
         (output, std::fs::read_to_string(draft).unwrap())
     };
+
     // The first body lacks a part of the envelope, and the second editor fails after saving.
     for (editor, status) in [
         (r#"echo '{"p": 1}' >"#, 2),

@@ -37,6 +37,7 @@ fn follow(db: &TestDatabase, output: &Output) -> Output {
         .unwrap()
         .split(' ')
         .collect();
+
     run(db, &words).expect_status(0)
 }
 
@@ -47,6 +48,7 @@ async fn a_stream_is_not_called_unknown_where_a_message_is_asked_for(db: TestDat
     let shown = run(&db, &["message", "show", &stream.to_string()]).expect_status(6);
     screens.add(&shown);
     assert!(follow(&db, &shown).stdout.contains(&row.to_string()));
+
     let refused = run(
         &db,
         &["park", &stream.to_string(), "--reason", "r", "--yes"],
@@ -75,6 +77,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
     let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     run(&db, &["park", &row, "--reason", "r", "--yes"]).expect_status(0);
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -83,6 +86,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
     let schedule = db
         .insert(Row::schedule(1).column("stream_id", stream.to_string()))
         .await;
+
     for command in ["blocked", "show"] {
         let shown = run(&db, &["stream", command, &operation.to_string()]).expect_status(6);
         screens.add(&shown);
@@ -91,6 +95,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
             "{}",
             shown.stderr
         );
+
         let shown = run(&db, &["stream", command, &schedule.to_string()]).expect_status(6);
         screens.add(&shown);
         assert!(
@@ -98,6 +103,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
             "{}",
             shown.stderr
         );
+
         let shown = run(&db, &["stream", command, &Uuid::now_v7().to_string()]).expect_status(6);
         screens.add(&shown);
     }
@@ -109,6 +115,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let dead_stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
     db.insert(DeadLetter::outbox().stream(dead_stream)).await;
+
     let event = db.insert(Row::stored_event(Uuid::now_v7(), 1)).await;
     let instance = db.insert(Row::gone_instance()).await;
     let schedule = db.insert(Row::schedule(1)).await;
@@ -125,6 +132,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         ],
     )
     .expect_status(0);
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -135,12 +143,14 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         &["dlq", "retry-by-service"],
         &["replay"],
     ];
+
     let of_rows: [&[&str]; 4] = [
         &["park"],
         &["retry"],
         &["release"],
         &["promote", "--generation", "g"],
     ];
+
     for id in [stream, dead_stream, event, instance, schedule, operation] {
         for words in of_dead_letters.iter().chain(&of_rows) {
             let id = id.to_string();
@@ -148,9 +158,11 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
             let refused = run(&db, &words).expect_status(6);
             screens.add_text(&words.join(" "), refused.stdout);
         }
+
         let shown = run(&db, &["dlq", "show", &id.to_string()]).expect_status(6);
         screens.add(&shown);
     }
+
     for words in of_dead_letters {
         let refused = run(
             &db,
@@ -158,6 +170,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         );
         screens.add_text(&words.join(" "), refused.expect_status(6).stdout);
     }
+
     for words in [
         ["message", "show"],
         ["stream", "blocked"],
@@ -166,6 +179,7 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         let shown = run(&db, &[words[0], words[1], &instance.to_string()]).expect_status(6);
         screens.add(&shown);
     }
+
     let elsewhere = [
         "park",
         &row.to_string(),
@@ -194,6 +208,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         ],
     )
     .expect_status(0);
+
     let dead: Uuid = db
         .scalar("SELECT dead_letter_id FROM wh_dead_letters")
         .await;
@@ -203,6 +218,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         "replay from the inbox",
         run(&db, &elsewhere).expect_status(6).stdout,
     );
+
     db.execute("DELETE FROM wh_dead_letters").await;
     let shown = run(&db, &["message", "show", &dead])
         .expect_status(0)
@@ -211,6 +227,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         shown.contains(&row) && shown.contains("bad address"),
         "{shown}"
     );
+
     for words in [
         ["dlq", "show", &dead],
         ["dlq", "show", &row],
@@ -223,6 +240,7 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
             told.stderr
         );
     }
+
     for (verb, id) in [("park", &row), ("replay", &dead)] {
         let refused = run(&db, &[verb, id, "--reason", "r", "--yes"])
             .expect_status(6)
@@ -238,6 +256,7 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
     let item = db
         .insert(Row::perspective_event().stream(stream).event(event))
         .await;
+
     for verb in ["park", "promote"] {
         let words = [
             verb,
@@ -267,6 +286,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
             "park", &good, &done, &unknown, "--reason", "r", "-o", "ids", last,
         ]
     };
+
     // A pipe into the next verb acts on what this one did, or would do.
     assert_eq!(
         run(&db, &words("--dry-run")).expect_status(0).stdout,
@@ -277,6 +297,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
         format!("{good}\n")
     );
     assert_eq!(run(&db, &words("--yes")).expect_status(6).stdout, "");
+
     // The ids are those that were given; a verb on dead letters finds one by its message.
     let words = [
         "promote",
@@ -291,6 +312,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
     ];
     let promoted = run(&db, &words).expect_status(0).stdout;
     assert_eq!(promoted, format!("{good}\n"));
+
     let unhold = [
         "dlq",
         "unhold",
@@ -301,6 +323,7 @@ async fn ids_of_a_change_are_those_that_were_changed(db: TestDatabase) {
         "-o",
         "json",
     ];
+
     let unheld = Whizbang::new(&db)
         .args(unhold)
         .stdin(promoted)
@@ -317,6 +340,7 @@ async fn a_time_that_has_passed_and_a_missing_generation_come_before_approval(db
         vec!["retry", &row, "--at", "2h ago"],
         vec!["promote", &row],
     ];
+
     for words in cases {
         for approval in [&[][..], &["--yes"][..], &["--dry-run"][..]] {
             let output = Whizbang::new(&db)
@@ -331,5 +355,6 @@ async fn a_time_that_has_passed_and_a_missing_generation_come_before_approval(db
             );
         }
     }
+
     assert_eq!(run(&db, &["park", &row, "--reason", "r"]).status, 5);
 }

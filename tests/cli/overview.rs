@@ -75,6 +75,7 @@ async fn one_of_each(db: &TestDatabase, table: WorkTable) {
     ] {
         db.insert(row).await;
     }
+
     if table == WorkTable::Outbox && db.era() != Era::B {
         db.insert(
             table
@@ -90,6 +91,7 @@ async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
     for table in WorkTable::ALL {
         one_of_each(&db, table).await;
     }
+
     let overview = record(&db, "overview");
     for name in ["outbox", "inbox", "perspective"] {
         let counts = line(&overview, "tables", "table", name);
@@ -104,6 +106,7 @@ async fn each_table_is_counted_by_the_state_of_its_rows(db: TestDatabase) {
         ] {
             assert_eq!(counts[column], count, "{name} {column}");
         }
+
         let coalescing = match name {
             "outbox" => json!(i32::from(db.era() != Era::B)),
             _ => Value::Null,
@@ -116,6 +119,7 @@ async fn overview_and_poison_list_agree_about_every_state(db: TestDatabase) {
     for table in WorkTable::ALL {
         one_of_each(&db, table).await;
     }
+
     let all = Whizbang::new(&db)
         .args(["poison", "list", "--min-attempts", "0", "-o", "json"])
         .run()
@@ -154,12 +158,14 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
     db.insert(row(blocked, "-2h").scheduled_in("1m")).await;
     db.insert(row(blocked, "-1h")).await;
     db.insert(row(blocked, "-30m").processed("-1m")).await;
+
     // Blocked as well, though nothing waits behind them yet. A group that is to be collected blocks
     // in era C alone (facts §6.16).
     let expected = if db.era() == Era::C { 4 } else { 3 };
     db.insert(row(alone, "-3h").parked()).await;
     db.insert(row(late, "-3h")).await;
     db.insert(row(late, "-1h").parked()).await;
+
     if db.era() != Era::B {
         db.insert(
             row(coalescing, "-3h")
@@ -169,6 +175,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
         .await;
         db.insert(row(coalescing, "-1h")).await;
     }
+
     let overview = record(&db, "overview");
     assert_eq!(overview["blocked_streams"], expected);
     assert_eq!(
@@ -179,6 +186,7 @@ async fn an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later(db: T
         line(&overview, "worst_streams", "stream_id", &alone.to_string())["followers"],
         0
     );
+
     let worst = &overview["worst_streams"][0];
     assert_eq!(
         (&worst["stream_id"], &worst["message_id"]),
@@ -200,6 +208,7 @@ async fn a_lease_does_not_block_an_outbox_stream(db: TestDatabase) {
             .leased_by(instance, "5m"),
     )
     .await;
+
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
     assert_eq!(record(&db, "overview")["blocked_streams"], 0);
 }
@@ -209,11 +218,13 @@ async fn nothing_blocks_an_inbox_stream(db: TestDatabase) {
     db.insert(Row::inbox().stream(stream).at("-2h").parked())
         .await;
     db.insert(Row::inbox().stream(stream).at("-1h")).await;
+
     let overview = record(&db, "overview");
     assert_eq!(
         (&overview["blocked_streams"], &overview["stalled_streams"]),
         (&json!(0), &json!(1))
     );
+
     let inbox = line(&overview, "tables", "table", "inbox");
     assert_eq!(
         (&inbox["blocked"], &inbox["stalled"]),
@@ -229,6 +240,7 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
     let live = db.insert(Row::live_instance()).await;
     let streams: [Uuid; 5] = std::array::from_fn(|_| Uuid::now_v7());
     let [retrying, vanished, working, finished, other] = streams;
+
     // The events are there; of each stream the second item waits behind the first.
     let events = streams.map(|stream| [1, 2].map(|version| Row::stored_event(stream, version)));
     let lane = |stream: Uuid, number: usize| {
@@ -237,19 +249,24 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
             .stream(stream)
             .event(events[place][number - 1].key())
     };
+
     for event in events.iter().flatten() {
         db.insert(event.clone()).await;
     }
+
     for stream in [retrying, vanished, working, finished] {
         db.insert(lane(stream, 2)).await;
     }
+
     db.insert(lane(other, 2).perspective("Totals")).await;
     db.insert(lane(retrying, 1).scheduled_in("5m")).await;
     db.insert(lane(vanished, 1).leased_by(gone, "5m")).await;
     db.insert(lane(working, 1).leased_by(live, "5m")).await;
+
     // Kept by debug mode; its schedule blocks all the same.
     db.insert(lane(finished, 1).scheduled_in("5m").processed("-1m"))
         .await;
+
     // Another perspective does not wait for it.
     db.insert(lane(other, 1).parked()).await;
     let overview = record(&db, "overview");
@@ -260,6 +277,7 @@ async fn a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instan
         .map(|row| row["stream_id"].as_str().unwrap())
         .collect();
     blocked.sort_unstable();
+
     let mut expected = [retrying, vanished, finished, other].map(|id| id.to_string());
     expected.sort_unstable();
     assert_eq!(blocked, expected);
@@ -290,9 +308,11 @@ async fn the_five_streams_blocked_longest_are_shown(db: TestDatabase) {
                 .parked(),
         )
         .await;
+
         db.insert(Row::outbox().stream(stream).at("-1h")).await;
         longest.push(json!(stream));
     }
+
     let overview = record(&db, "overview");
     let shown: Vec<_> = overview["worst_streams"]
         .as_array()
@@ -329,17 +349,22 @@ async fn the_screen_begins_with_what_is_to_be_done(db: TestDatabase) {
     };
     screens.add_text("verdict", verdict());
     screens.add_text("no instance", screen(&db));
+
     db.insert(Row::live_instance()).await;
     screens.add_text("calm", screen(&db));
+
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-2m").parked())
         .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
     for _ in 0..2 {
         db.insert(Row::outbox().failed("boom").scheduled_in("5m"))
             .await;
     }
+
     screens.add_text("verdict", verdict());
+
     let told = screen(&db);
     assert!(
         told.lines().all(|line| line.chars().count() <= 80),
@@ -372,6 +397,7 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
     db.insert(Row::inbox().failed("boom").attempts(12).scheduled_in("5m"))
         .await;
     db.insert(DeadLetter::outbox().status(2)).await;
+
     let run = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).run();
     let checked = troubles(&run(&["check", "-o", "json"]).json()["data"]);
     let found: Vec<&str> = checked.iter().map(|(check, _)| check.as_str()).collect();
@@ -380,8 +406,10 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
         ["blocked-streams", "dead-letters", "oldest", "poison"]
     );
     assert_eq!(troubles(&record(&db, "overview")["needs"]), checked);
+
     let sample = run(&["watch", "--samples", "1", "-o", "json"]).json();
     assert_eq!(troubles(&sample["data"][0]["needs"]), checked);
+
     let metrics = run(&["metrics"]).expect_status(0).stdout;
     for line in metrics
         .lines()
@@ -394,6 +422,7 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
             .split('"')
             .next()
             .unwrap();
+
         let state = checked
             .iter()
             .find(|(name, _)| name == check)
@@ -409,12 +438,15 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     let mut screens = Screens::per_era();
     db.insert(Row::live_instance()).await;
+
     // Throttled, which the service tries again.
     db.insert(DeadLetter::outbox().reason(8)).await;
     screens.add_text("retried", screen(&db));
+
     // What cannot be read is only held.
     db.insert(DeadLetter::outbox().reason(3)).await;
     screens.add_text("held", screen(&db));
+
     let undecided = Whizbang::new(&db)
         .args(["check", "dead-letters"])
         .run()
@@ -435,10 +467,12 @@ async fn what_cannot_be_read_is_named_and_leaves_the_rest(db: TestDatabase) {
          REVOKE SELECT ON {letters}.wh_dead_letters FROM {role}"
     ))
     .await;
+
     let output = Whizbang::new(&db)
         .args(["overview", "--database-url", &url])
         .run()
         .expect_status(9);
+
     // PostgreSQL's own error text follows the name of the check.
     let (before, after) = output
         .stdout
@@ -452,9 +486,11 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
     for status in [0, 0, 2, 4, 42] {
         db.insert(DeadLetter::outbox().status(status)).await;
     }
+
     db.insert(Row::live_instance()).await;
     db.insert(Row::gone_instance()).await;
     db.insert(Row::gone_instance()).await;
+
     let overview = record(&db, "overview");
     for (status, count) in [
         ("pending", 2),
@@ -468,6 +504,7 @@ async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
             "{status}"
         );
     }
+
     assert_eq!(
         (&overview["instances_live"], &overview["instances_gone"]),
         (&json!(1), &json!(2))
@@ -479,6 +516,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
         let row = |attempts| table.row().attempts(attempts).failures(attempts);
         db.insert(row(1).failed("boom").scheduled_in("50s")).await;
         db.insert(row(12).failed("boom").scheduled_in("4m")).await;
+
         // Later than the rule would say, or never failed, or done, or due.
         db.insert(row(1).failed("boom").scheduled_in("2h")).await;
         db.insert(row(1).scheduled_in("50s")).await;
@@ -486,6 +524,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
             .await;
         db.insert(row(1).failed("boom").scheduled_in("-1s")).await;
     }
+
     let backlog = record(&db, "backlog");
     for name in ["outbox", "inbox", "perspective"] {
         let counts = line(&backlog, "tables", "table", name);
@@ -500,6 +539,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
         );
         assert!(counts["next"].as_str() < counts["latest"].as_str());
     }
+
     let why: Vec<_> = backlog["delays"]
         .as_array()
         .unwrap()
@@ -514,6 +554,7 @@ async fn the_backlog_explains_delays_by_the_back_off_rule(db: TestDatabase) {
             (Value::Null, json!(6))
         ]
     );
+
     for (due_in, count) in [
         ("under 1m", 6),
         ("1m to 5m", 3),
@@ -533,9 +574,11 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
         one_of_each(&db, table).await;
         db.insert(table.dead_letter()).await;
     }
+
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2h")).await;
     db.insert(Row::outbox().stream(stream).at("-1h")).await;
+
     let park = ["park", &head.to_string(), "--reason", "test", "--yes"];
     Whizbang::new(&db).args(park).run().expect_status(0);
     for command in ["overview", "check"] {
@@ -553,6 +596,7 @@ async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase
     let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
+
     for row in [
         Row::outbox(),
         Row::inbox(),
@@ -560,18 +604,21 @@ async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase
     ] {
         db.insert(row.stream(stream).at("-2h").parked()).await;
     }
+
     let screen = Whizbang::new(&db)
         .args(["overview"])
         .run()
         .expect_status(0)
         .stdout;
     screens.add_text("overview", screen);
+
     let listed = Whizbang::new(&db)
         .args(["stream", "blocked"])
         .run()
         .expect_status(0)
         .stderr;
     screens.add_text("stream blocked", listed);
+
     let checked = Whizbang::new(&db)
         .args(["check", "blocked-streams", "-o", "json"])
         .run()
@@ -583,6 +630,7 @@ async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase
             .collect::<Vec<_>>(),
         [1, 1]
     );
+
     // Machine-readable output counts each of them.
     assert_eq!(record(&db, "overview")["stalled_streams"], 3);
 }
@@ -595,6 +643,7 @@ async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
             .status
     };
     assert_eq!(empty(), 4);
+
     db.insert(Row::inbox().failed("boom").attempts(3).parked())
         .await;
     if db.era() != Era::B {
@@ -605,7 +654,9 @@ async fn the_backlog_keeps_parked_rows_apart(db: TestDatabase) {
         )
         .await;
     }
+
     assert_eq!(empty(), 0);
+
     let backlog = record(&db, "backlog");
     assert_eq!(
         (
@@ -627,6 +678,7 @@ async fn a_service_without_dead_letters_has_an_overview() {
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::outbox().attempts(11).failed("boom").scheduled_in("5m"))
         .await;
+
     let overview = record(&db, "overview");
     assert_eq!(
         (&overview["dead_letters"], &overview["blocked_streams"]),
@@ -634,6 +686,7 @@ async fn a_service_without_dead_letters_has_an_overview() {
     );
     assert_eq!(line(&overview, "tables", "table", "outbox")["poison"], 1);
     assert_eq!(record(&db, "backlog")["scheduled"], 1);
+
     for args in [["poison", "list"], ["poison", "histogram"]] {
         Whizbang::new(&db).args(args).run().expect_status(0);
     }
@@ -656,6 +709,7 @@ async fn several_services_have_a_record_each() {
              VALUES (gen_random_uuid(), 'B', '{}', '{}', 32769, 10)",
     )
     .await;
+
     db.insert(Row::outbox().attempts(11).failed("boom")).await;
     let report = |args: &[&str]| {
         Whizbang::new(&db)
@@ -664,6 +718,7 @@ async fn several_services_have_a_record_each() {
             .run()
             .json()
     };
+
     for command in [&["overview"][..], &["backlog"], &["poison", "histogram"]] {
         let report = report(command);
         let services: Vec<_> = report["data"]
@@ -674,9 +729,11 @@ async fn several_services_have_a_record_each() {
             .collect();
         assert_eq!(services, ["billing_svc", "orders_svc"], "{command:?}");
     }
+
     // One order over both services, and a page that goes on in the other one.
     let page = report(&["poison", "list", "--limit", "1"]);
     assert_eq!(page["data"][0]["service"], "orders_svc");
+
     let next = report(&[
         "poison",
         "list",
@@ -687,6 +744,7 @@ async fn several_services_have_a_record_each() {
         (&next["data"][0]["service"], &next["data"][1]),
         (&json!("billing_svc"), &Value::Null)
     );
+
     let table = Whizbang::new(&db)
         .args(["overview", "--all-schemas"])
         .run()
@@ -727,6 +785,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
                  9, 4, 5, 1)"
         )
     };
+
     // This one may be under way.
     db.execute(&begin(Uuid::now_v7(), "2s")).await;
     let screen = || {
@@ -737,6 +796,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
             .stdout
     };
     screens.add_text("under way", screen());
+
     db.execute(&begin(id, "10m")).await;
     let screen = screen();
     let resume = format!("whizbang operation resume {id}");
@@ -745,6 +805,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
         "{screen}"
     );
     screens.add_text("abandoned", screen);
+
     // A process working on the operation holds this lock.
     let mut working = db.connect().await;
     let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), \
@@ -754,6 +815,7 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
         .execute(&mut working)
         .await
         .unwrap();
+
     let screen = Whizbang::new(&db)
         .args(["overview"])
         .run()
@@ -767,16 +829,19 @@ async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
+
     let hog = db
         .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
         .await;
     db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50")
         .await;
+
     let output = Whizbang::new(&db).args(["overview"]).run().expect_status(0);
     screens.add(&output);
     assert!(
         output.stdout.contains(&format!("promote {hog}")) && !output.stderr.contains("promote")
     );
+
     let check = Whizbang::new(&db)
         .args(["check", "oldest"])
         .run()

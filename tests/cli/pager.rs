@@ -23,6 +23,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
          FROM generate_series(1, 2000)"
     ))
     .await;
+
     let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
         .args(["dlq", "list", "--limit", "2000", "-o", "ndjson"])
         .env("WHIZBANG_DATABASE_URL", db.operator_url())
@@ -47,6 +48,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
         )
         .await;
     assert_eq!(open, 0, "a transaction is open while nobody reads");
+
     db.execute(&format!(
         "SET lock_timeout = '2s'; ALTER TABLE {schema}.wh_dead_letters ADD COLUMN \
          deployed_meanwhile int"
@@ -69,6 +71,7 @@ async fn a_closed_pipe_does_not_fail_a_list() {
            FROM generate_series(1, 900)",
     )
     .await;
+
     let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
         .args(["poison", "list", "--limit", "900", "-o", "json"])
         .env("WHIZBANG_DATABASE_URL", db.operator_url())
@@ -76,6 +79,7 @@ async fn a_closed_pipe_does_not_fail_a_list() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     // Read only the start of the list.
     let read = list.stdout.take().unwrap().read(&mut [0]).unwrap();
     let output = list.wait_with_output().unwrap();

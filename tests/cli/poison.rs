@@ -51,6 +51,7 @@ fn row_of(db: &TestDatabase, id: Uuid, args: &[&str]) -> Value {
         .expect_status(0)
         .json();
     let rows = report["data"].as_array().unwrap();
+
     rows.iter()
         .find(|row| row["message_id"] == json!(id))
         .cloned()
@@ -86,6 +87,7 @@ async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
     db.insert(candidate(WorkTable::Outbox, 9, "-9h")).await;
     db.insert(candidate(WorkTable::Outbox, 50, "-9h").processed("-1m"))
         .await;
+
     let order = [most, old, young, least].map(|id| id.to_string());
     assert_eq!(listed(&db, &[]), order);
 
@@ -98,6 +100,7 @@ async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
         paged.push(page["data"][0]["message_id"].as_str().unwrap().to_owned());
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
+
     assert_eq!((paged.as_slice(), after), (order.as_slice(), None));
 }
 
@@ -112,6 +115,7 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
             .at("-2h");
         db.insert(row.parked()).await;
     }
+
     let data = |args: &[&str]| {
         poison(&db, &[&["list", "-o", "json"], args].concat()).json()["data"].clone()
     };
@@ -123,6 +127,7 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
     let stored = time("-2h");
     let row = |table: WorkTable, attempts: i32| table.row().attempts(attempts).failures(attempts);
     let oldest = db.insert(row(WorkTable::Perspective, 10).at("-9h")).await;
+
     // Ties are ordered by id, across tables.
     let mut tied = Vec::new();
     for (table, attempts) in [
@@ -132,6 +137,7 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
     ] {
         tied.push(db.insert(row(table, attempts).at(&stored)).await);
     }
+
     tied.sort_unstable();
     let newest = db.insert(row(WorkTable::Outbox, 12).at("-1m")).await;
     let mut expected: Vec<String> = [&[oldest], &tied[..], &[newest]]
@@ -139,6 +145,7 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
         .iter()
         .map(Uuid::to_string)
         .collect();
+
     for order in ["oldest", "newest"] {
         assert_eq!(listed(&db, &["--sort", order]), expected, "{order}");
         assert_eq!(
@@ -146,6 +153,7 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
             expected[..3],
             "{order}"
         );
+
         let mut paged = Vec::new();
         let mut after = None::<String>;
         while paged.len() < expected.len() {
@@ -154,20 +162,24 @@ async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
             let page = poison(&db, &args).expect_status(0).json();
             paged.push(page["data"][0]["message_id"].as_str().unwrap().to_owned());
             after = page["page"]["next"].as_str().map(str::to_owned);
+
             if let Some(cursor) = &after {
                 let other = if order == "oldest" {
                     "newest"
                 } else {
                     "oldest"
                 };
+
                 for other in ["attempts", other] {
                     poison(&db, &["list", "--sort", other, "--after", cursor]).expect_status(2);
                 }
             }
         }
+
         assert_eq!((&paged, after), (&expected, None), "{order}");
         expected.reverse();
     }
+
     let page = poison(&db, &["list", "--limit", "1", "-o", "json"]).json();
     let cursor = page["page"]["next"].as_str().unwrap();
     for order in ["oldest", "newest"] {
@@ -190,6 +202,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
              UPDATE {state} SET status = NULL WHERE {key} = '{odd}'"
         ))
         .await;
+
         let list = poison(&db, &["list", "--table", table.name(), "-o", "json"]).expect_status(0);
         let data = list.json()["data"].clone();
         let ids = [&data[0]["message_id"], &data[1]["message_id"]];
@@ -203,8 +216,10 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
             data[0]["error"].as_str().unwrap().contains("status"),
             "{data}"
         );
+
         let warns = |line: &str| line.starts_with("warning: ") && line.contains(&odd.to_string());
         assert!(list.stderr.lines().any(warns), "{}", list.stderr);
+
         // Paging continues after a page that ends with this row.
         let first = poison(
             &db,
@@ -240,6 +255,7 @@ async fn an_at_most_once_occurrence_shows_however_its_keys_are_written(db: TestD
             let id = db.insert(row).await;
             assert_eq!(row_of(&db, id, &[])["at_most_once"], "s-1", "{schedule}");
         }
+
         let odd = db
             .insert(table.row().attempts(12).metadata(json!(["no object"])))
             .await;
@@ -260,6 +276,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
                     .chain(&[flag, "1h"])
                     .copied()
                     .collect::<Vec<_>>();
+
                 Whizbang::new(&db)
                     .now(clock)
                     .args(ages)
@@ -300,6 +317,7 @@ async fn failed_only_wants_the_failed_bit_and_a_schedule(db: TestDatabase) {
         db.insert(row().scheduled_in("1m")).await;
         db.insert(row().failed("boom").scheduled_in("1m").processed("-1s"))
             .await;
+
         db.insert(
             table
                 .row()
@@ -309,6 +327,7 @@ async fn failed_only_wants_the_failed_bit_and_a_schedule(db: TestDatabase) {
                 .scheduled_in("1m"),
         )
         .await;
+
         let name = table.name();
         assert_eq!(
             listed(&db, &["--table", name, "--failed-only"]),
@@ -332,6 +351,7 @@ async fn projections_are_judged_by_failures_where_they_are_counted(db: TestDatab
             vec![leased_often.to_string()]
         }
     );
+
     if counted {
         let failing = db
             .insert(Row::perspective_event().attempts(3).failures(12))
@@ -350,8 +370,10 @@ async fn dies_in_says_when_the_service_gives_up(db: TestDatabase) {
                 .div_ceil(60)
         })
     };
+
     let instance = db.insert(Row::live_instance()).await;
     let row = |attempts| Row::outbox().attempts(attempts).failed("boom");
+
     // The outbox gives up what it claims as attempt 10: after 8 one more try runs, fails, and waits
     // 5 minutes.
     let dies_next = db.insert(row(9).scheduled_in("5m")).await;
@@ -361,18 +383,21 @@ async fn dies_in_says_when_the_service_gives_up(db: TestDatabase) {
     let shown = |id| row_of(&db, id, &["--min-attempts", "8"]);
     assert_eq!(minutes(&shown(dies_next)), Some(5));
     assert_eq!(minutes(&shown(dies_later)), Some(10));
+
     for (id, state) in [(parked, "parked"), (leased, "leased")] {
         assert_eq!(
             (&shown(id)["dies_in"], &shown(id)["state"]),
             (&Value::Null, &json!(state))
         );
     }
+
     let untried = db.insert(Row::outbox()).await;
     assert_eq!(
         row_of(&db, untried, &["--never-attempted"])["dies_in"],
         Value::Null,
         "it may well succeed"
     );
+
     let raised = row_of(
         &db,
         dies_next,
@@ -390,6 +415,7 @@ async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
             .stream(stream)
             .attempts(12)
             .failed("boom");
+
         if db.era() >= Era::D {
             item.failures(12)
         } else {
@@ -416,6 +442,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
                 .at("-2h"),
         )
         .await;
+
     let projection = db
         .insert(
             Row::perspective_event()
@@ -424,6 +451,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
                 .perspective("Totals"),
         )
         .await;
+
     db.insert(Row::outbox().attempts(12).failed("other").at("-10m"))
         .await;
     let signature = row_of(&db, wanted, &[])["signature"]
@@ -431,6 +459,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         .unwrap()
         .to_owned();
     let stream = stream.to_string();
+
     for filter in [
         ["--failure-reason", "throttled"],
         ["--failure-reason", "8"],
@@ -443,6 +472,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     ] {
         assert_eq!(listed(&db, &filter), [wanted.to_string()], "{filter:?}");
     }
+
     assert_eq!(listed(&db, &["--type", "Totals"]), [projection.to_string()]);
     assert_eq!(listed(&db, &["--newer-than", "1h"]).len(), 2);
     assert_eq!(
@@ -477,12 +507,14 @@ async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDataba
         assert_eq!(found("t=zeta"), [by_scope.to_string()]);
         assert_eq!(found("hops=7"), [by_metadata.to_string()]);
         assert_eq!(found("order.number=4711"), [by_body.to_string()]);
+
         // A path may name its document, and is then looked for in no other.
         assert_eq!(found("scope.t=zeta"), [by_scope.to_string()]);
         assert_eq!(found("metadata.hops=7"), [by_metadata.to_string()]);
         assert_eq!(found("body.order.number=4711"), [by_body.to_string()]);
         assert!(found("metadata.t=zeta").is_empty());
     }
+
     assert_eq!(
         groups(&db, &["--by", "tenant"]),
         [(json!("acme"), 4), (json!("zeta"), 2)]
@@ -498,6 +530,7 @@ async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
                 .scope(json!({"t": "zeta", "u": "u-7002"})),
         )
         .await;
+
     let wanted = db
         .insert(
             Row::perspective_event()
@@ -508,6 +541,7 @@ async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
                 .failed("boom"),
         )
         .await;
+
     db.insert(
         Row::perspective_event()
             .attempts(10)
@@ -515,6 +549,7 @@ async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
             .failed("boom"),
     )
     .await;
+
     for condition in ["order=4711", "t=zeta", "body.order=4711", "scope.t=zeta"] {
         assert_eq!(listed(&db, &["--where", condition]), [wanted.to_string()]);
         assert_eq!(
@@ -530,8 +565,10 @@ async fn an_id_in_two_tables_is_two_rows_of_the_list(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         db.insert(table.row().id(id).attempts(10).at(&stored)).await;
     }
+
     let first = poison(&db, &["list", "--limit", "1", "-o", "json"]).json();
     assert_eq!(first["data"][0]["table"], "outbox");
+
     let second = poison(
         &db,
         &[
@@ -556,7 +593,9 @@ async fn the_histogram_counts_failed_rows_only(db: TestDatabase) {
             .await;
         db.insert(table.row().attempts(40).failures(40)).await;
     }
+
     assert_eq!(groups(&db, &[]), [(json!("serialization-error"), 3)]);
+
     let by_table = ["inbox", "outbox", "perspective"].map(|table| (json!(table), 1));
     assert_eq!(groups(&db, &["--by", "table"]), by_table);
     assert_eq!(
@@ -575,6 +614,7 @@ async fn the_histogram_groups_by_all_it_offers(db: TestDatabase) {
     db.insert(row(10, "-2d").reason(18)).await;
     db.insert(row(2, "-30s").destination("billing")).await;
     db.insert(row(2, "-2h").message_type("B").reason(42)).await;
+
     let of = |by: &str| groups(&db, &["--by", by]);
     let text = |pairs: &[(&str, i64)]| -> Vec<_> {
         pairs
@@ -611,15 +651,18 @@ async fn the_histogram_groups_by_all_it_offers(db: TestDatabase) {
         ],
     );
     screens.add_text("stderr", &report.stderr);
+
     let report = report.json();
     let expected = json!({"by": "attempts", "groups": 2, "total": 3});
     assert_eq!(
         (&report["summary"], &report["data"][0]["share"]),
         (&expected, &json!(0.6667))
     );
+
     let oldest = &report["data"][0]["oldest"];
     let newest = &report["data"][0]["newest"];
     assert!(oldest.as_str() < newest.as_str());
+
     let table = poison(&db, &["histogram", "--by", "attempts"]).stdout;
     assert!(
         table.contains(&"█".repeat(24)) && !table.contains("EXAMPLE"),
@@ -635,6 +678,7 @@ async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
         db.insert(Row::outbox().failed(&error)).await;
         db.insert(Row::inbox().failed(&error)).await;
     }
+
     let id = db
         .insert(
             Row::inbox()
@@ -642,6 +686,7 @@ async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
                 .failed("System.ArgumentNullException: x"),
         )
         .await;
+
     db.insert(Row::outbox().status(32_769)).await;
     let report = poison(&db, &["histogram", "--by", "signature", "-o", "json"]).json();
     let counts: Vec<_> = report["data"]
@@ -655,6 +700,7 @@ async fn errors_that_differ_by_numbers_have_one_signature(db: TestDatabase) {
         report["data"][0]["example"],
         "System.TimeoutException: order <n> timed out"
     );
+
     // A signature leads to its rows, and narrows every other histogram.
     let signature = row_of(&db, id, &[])["signature"]
         .as_str()
@@ -677,6 +723,7 @@ async fn hostile_text_never_reaches_the_terminal(db: TestDatabase) {
             .destination(hostile),
     )
     .await;
+
     for args in [
         &["list"][..],
         &["list", "--wide"],

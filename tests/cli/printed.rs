@@ -41,6 +41,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     let live = db
         .insert(Row::live_instance().column("last_heartbeat_at", time("1h")))
         .await;
+
     let [old, twice, parked, waiting] = [
         Uuid::now_v7(),
         Uuid::now_v7(),
@@ -53,6 +54,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     db.insert(Row::outbox().id(parked).parked()).await;
     db.insert(Row::outbox().id(waiting).scheduled_in("1h"))
         .await;
+
     let held = db
         .insert(
             DeadLetter::alone()
@@ -60,6 +62,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
                 .column("operator_disposition", 2),
         )
         .await;
+
     let dead = db.insert(DeadLetter::inbox()).await;
     let begun = db.insert(DeadLetter::inbox().status(1)).await;
     let endless = db
@@ -87,6 +90,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
             .collect()
     })
     .collect();
+
     let mut looks = vec![
         ("message", parked),
         ("message", endless),
@@ -95,11 +99,13 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     if db.era() < Era::E {
         looks.push(("dlq", begun));
     }
+
     lines.extend(looks.into_iter().map(|(noun, named)| {
         [noun, "show", &id(named), "-o", "json"]
             .map(str::to_owned)
             .into()
     }));
+
     for line in &lines {
         let output = Whizbang::new(&db)
             .args(line)
@@ -108,6 +114,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
         let said = [output.stdout.as_str(), &output.stderr].concat();
         let printed = commands(&said);
         assert!(!printed.is_empty(), "{line:?}: {said}");
+
         for command in printed {
             assert!(
                 command.contains(&format!(" --schema {SCHEMA}")),
@@ -119,6 +126,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
                     || command.contains("--table inbox"),
                 "{command}"
             );
+
             let words = words(command);
             let dry: &[&str] = if words.iter().any(|word| word == "--reason") {
                 &["--dry-run", "-o", "json"]
@@ -137,6 +145,7 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
             );
         }
     }
+
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let output = Whizbang::new(&db)
         .args(["doctor", "--schema", SCHEMA])
@@ -166,6 +175,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                 folders.push(path);
                 continue;
             }
+
             let text = fs::read_to_string(&path).unwrap();
             let own = path.ends_with("domain/printed.rs");
             for line in text
@@ -176,6 +186,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                     .split("command!(\"")
                     .skip(1)
                     .map(|rest| rest.split('"').next().unwrap());
+
                 // Skip commands whose name is itself a placeholder.
                 for command in
                     printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
@@ -198,8 +209,10 @@ fn every_printed_command_is_one_that_the_program_takes() {
                             // A flag, or nothing.
                             _ => "",
                         };
+
                         filled = [&filled, value, rest].concat();
                     }
+
                     let line = Command::new(filled).line();
                     match Cli::try_parse_from(words(&line)) {
                         Ok(_) => {}
@@ -207,6 +220,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                         Err(error) => wrong.push(format!("{}: {line}: {error}", path.display())),
                     }
                 }
+
                 // Other commands are only mentioned, without arguments.
                 for command in commands(line)
                     .into_iter()
@@ -228,6 +242,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
             }
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(seen > 60 && mentioned > 10, "{seen} {mentioned}");
 }

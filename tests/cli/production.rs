@@ -26,6 +26,7 @@ fn production(db: &TestDatabase) -> Whizbang {
         "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
         db.operator_url()
     );
+
     Whizbang::new(db)
         .without_env("WHIZBANG_DATABASE_URL")
         .config(&config)
@@ -73,6 +74,7 @@ async fn the_name_of_the_database_has_to_be_typed() {
         let mut terminal = program.spawn_on_terminal();
         terminal.expect("database name");
         terminal.send_line(typed);
+
         let output = terminal.finish();
         assert_eq!(
             (output.status, parked(&db).await),
@@ -105,9 +107,11 @@ async fn a_password_is_never_shown() {
         .run()
         .expect_status(0);
     assert!(!format!("{}{}", output.stdout, output.stderr).contains("hunter2"));
+
     let kept: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit WHERE body LIKE '%hunter2%'")
         .await;
+
     assert_eq!(kept, 0);
 }
 
@@ -121,6 +125,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
             db.operator_url()
         )
     };
+
     let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
     let told = park(Whizbang::new(&db).config(&config("Production")))
         .expect_status(0)
@@ -130,6 +135,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
         "{told}"
     );
     screens.add_text("overridden", told);
+
     for program in [
         Whizbang::new(&db).config(&config("staging")),
         Whizbang::new(&db)
@@ -141,6 +147,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
     ] {
         screens.add_text("no override", park(program).stderr);
     }
+
     let read = Whizbang::new(&db)
         .config(&config("production"))
         .args(["overview"])

@@ -111,6 +111,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     age(&db).await;
     let young = parked_and_gone(&db).await;
     verify(&db, 0);
+
     let rest = "SELECT jsonb_agg(to_jsonb(i) - '{before,after}'::text[] ORDER BY i.operation_id)
                 FROM whizbang_operator.items AS i JOIN whizbang_operator.operations AS o
                   USING (operation_id) WHERE o.action = 'park'";
@@ -119,6 +120,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     assert_eq!(pruned.json()["data"][0]["id"], parked);
     assert_eq!(pruned.json()["summary"]["done"], 1);
     assert_eq!(db.scalar::<Value>(rest).await, before);
+
     let left: Vec<String> = db
         .scalar(
             "SELECT array_agg(operation_id::text) FROM whizbang_operator.items \
@@ -126,7 +128,9 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
         )
         .await;
     assert_eq!(left, [young]);
+
     verify(&db, 0);
+
     // Nothing is left to be pruned, so nothing is recorded of it either.
     let records: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit")
@@ -140,6 +144,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
             .await,
         records
     );
+
     let found = Whizbang::new(&db)
         .args(["audit", "list", "--target", &parked, "-o", "ids"])
         .run();
@@ -148,6 +153,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
         2,
         "the operation, and what pruned it"
     );
+
     // A prune that is old itself stays whole: it proves the others.
     age(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
@@ -162,10 +168,12 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         let row = db.insert(table.row().attempts(12)).await.to_string();
         act(&db, &["promote", "--generation", "1", &row]).expect_status(0);
     }
+
     let finished = db
         .insert(DeadLetter::outbox().at("-400d").status(4))
         .await
         .to_string();
+
     let purge = [
         "dlq",
         "purge",
@@ -177,11 +185,14 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     ];
     let purge = operation(&act(&db, &purge).expect_status(0));
     age(&db).await;
+
     let pruned = prune(&db, &[]).expect_status(0);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
     screens.add_text("stderr", &pruned.stderr);
+
     act(&db, &["dlq", "restore", &purge]).expect_status(0);
     act(&db, &["dlq", "show", &finished]).expect_status(2);
+
     // What is left of one operation goes when its turn comes.
     let ids = [
         db.insert(Row::outbox()).await.to_string(),
@@ -194,10 +205,13 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
         ids[0]
     ))
     .await;
+
     let before = images(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
+
     // That one image, and the image that the operation of the prune is about.
     assert_eq!(images(&db).await, before - 1 + 1);
+
     verify(&db, 0);
     db.execute("DELETE FROM wh_outbox").await;
     prune(&db, &[]).expect_status(0);
@@ -210,10 +224,12 @@ async fn images_that_an_open_undo_needs_are_kept() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
+
     let undo = operation(&plan(&db, &["operation", "undo", &parked]));
     let pruned = prune(&db, &[]).expect_status(0);
     screens.add_text("stderr", &pruned.stderr);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
+
     act(&db, &["operation", "cancel", &undo]).expect_status(0);
     prune(&db, &["--expect", "1"]).expect_status(0);
     verify(&db, 0);
@@ -223,16 +239,19 @@ async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
     age(&db).await;
+
     let before = images(&db).await;
     let dry = prune(&db, &["--dry-run"]).expect_status(0);
     assert_eq!(dry.json()["data"][0]["id"], parked);
     assert_eq!(dry.json()["summary"]["pending"], 1);
     screens.add_text("message", &dry.json()["data"][0]["message"]);
+
     prune(&db, &["--expect", "2"]).expect_status(6);
     let unasked = Whizbang::new(&db)
         .args(["audit", "prune", "--older-than", "180d", "--reason", "r"])
         .run();
     unasked.expect_status(5);
+
     for (words, status) in [
         (&["--older-than", "3h"][..], 2),
         (&[], 2),
@@ -240,6 +259,7 @@ async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
     ] {
         act(&db, &[&["audit", "prune"], words].concat()).expect_status(status);
     }
+
     assert_eq!(images(&db).await, before);
 }
 
@@ -248,6 +268,7 @@ async fn the_configuration_says_how_long_images_stay() {
     let db = TestDatabase::new(Era::C).await;
     parked_and_gone(&db).await;
     age(&db).await;
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("config.toml");
     for (items, matched) in [("1y", 0), ("180d", 1)] {
@@ -263,6 +284,7 @@ async fn the_configuration_says_how_long_images_stay() {
             "{items}"
         );
     }
+
     let words = ["audit", "prune", "--reason", "r", "--yes"];
     Whizbang::new(&db)
         .config("[retention]\nitems = 5")
@@ -275,6 +297,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
+
     let purge = [
         "dlq",
         "purge",
@@ -286,6 +309,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     ];
     let purge = operation(&act(&db, &purge).expect_status(0));
     age(&db).await;
+
     let by = operation(&prune(&db, &[]).expect_status(0));
     let look = |args: &[&str]| {
         Whizbang::new(&db)
@@ -293,12 +317,15 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
             .args(["-o", "json"])
             .run()
     };
+
     let refused = act(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&by), "{}", refused.stdout);
+
     let refused = act(&db, &["dlq", "restore", &purge]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
     assert!(refused.stdout.contains(&by), "{}", refused.stdout);
+
     let shown = look(&["audit", "show", &parked]).expect_status(0);
     let shown_of = shown.json()["data"]
         .as_array()
@@ -320,6 +347,7 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
             .stderr
             .contains(&by)
     );
+
     let refused = act(&db, &["operation", "undo", &by]).expect_status(6);
     screens.add_text("undo of a prune", &refused.stderr);
 }
@@ -335,16 +363,19 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
          FROM wh_dead_letters AS d, generate_series(2, 40) WHERE d.dead_letter_id = '{one}'"
     ))
     .await;
+
     act(&db, &["dlq", "hold", "--type", "Bulk.*", "--chunk", "7"]).expect_status(0);
     let planned = operation(&plan(&db, &["dlq", "give-up", "--type", "Bulk.*"]));
     act(&db, &["operation", "cancel", &planned]).expect_status(0);
     db.execute("DELETE FROM wh_dead_letters").await;
     age(&db).await;
     prune(&db, &["--expect", "1"]).expect_status(0);
+
     let left: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.items WHERE before IS NOT NULL")
         .await;
     assert_eq!(left, 0);
+
     verify(&db, 0);
     let replica = "SET session_replication_role = replica;";
     db.execute(&format!(
@@ -362,10 +393,12 @@ async fn a_prune_hides_no_change() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
+
     let change = format!(
         "{replica} UPDATE whizbang_operator.items SET message = 'x' WHERE operation_id = '{parked}'"
     );
     db.execute(&change).await;
+
     let refused = prune(&db, &[]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "changed");
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
@@ -386,6 +419,7 @@ async fn a_prune_hides_no_change() {
         prune(&db, &[]).expect_status(0);
         verify(&db, 0);
         db.execute(&format!("{replica} {change}")).await;
+
         let broken = verify(&db, 1);
         assert_eq!(broken["data"][0]["operation_id"], parked, "{change}");
         assert_eq!(broken["data"][0]["code"], "items", "{change}");
@@ -401,6 +435,7 @@ async fn a_prune_hides_no_change() {
          VALUES ('{parked}', NULL, '{other}', 1, 0)"
     ))
     .await;
+
     assert_eq!(verify(&db, 1)["data"][0]["operation_id"], parked);
 }
 
@@ -409,6 +444,7 @@ async fn after_a_prune_only_the_broken_record_is_named() {
     let db = TestDatabase::new(Era::C).await;
     parked_and_gone(&db).await;
     age(&db).await;
+
     let by = operation(&prune(&db, &[]).expect_status(0));
     for change in ["body = body || ' '", "body = 'no JSON'"] {
         let db_change = format!(
@@ -416,6 +452,7 @@ async fn after_a_prune_only_the_broken_record_is_named() {
              UPDATE whizbang_operator.audit SET {change} WHERE operation_id = '{by}'"
         );
         db.execute(&db_change).await;
+
         let broken = verify(&db, 1);
         assert_eq!(broken["data"][0]["operation_id"], by, "{change}");
         assert_eq!(broken["data"][0]["code"], "hash", "{change}");
@@ -431,6 +468,7 @@ async fn only_a_prune_may_remove_images() {
         assert_ne!(output.status, 0, "{sql}");
         assert!(output.stderr.contains(why), "{sql}: {}", output.stderr);
     };
+
     let prune = |age: &str| {
         format!(
             "BEGIN; INSERT INTO whizbang_operator.operations (operation_id, action, service, actor,
@@ -444,6 +482,7 @@ async fn only_a_prune_may_remove_images() {
     refused(&prune("interval '180 days'"), "open or too young");
     refused(&prune("interval '1 hour'"), "for a day at least");
     refused(&prune("NULL"), "for a day at least");
+
     let not_a_prune = format!(
         "SELECT whizbang_operator.prune_items('{parked}', interval '1 day', '{{{parked}}}', \
          '{{NULL}}', '{{}}', '{{}}')"

@@ -76,17 +76,21 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
         gone.push(db.insert(finished(table.dead_letter(), 4, "")).await);
         gone.push(db.insert(finished(table.dead_letter(), 3, "-40d")).await);
         db.insert(finished(table.dead_letter(), 3, "-1d")).await;
+
         for status in [0, 1, 2] {
             db.insert(table.dead_letter().at("-60d").status(status))
                 .await;
         }
+
         db.insert(table.dead_letter().at("-1d").status(4)).await;
     }
+
     let before = letters(&db).await;
     assert_eq!(
         purge(&db, &[]).expect_status(0).json()["summary"]["matched"],
         gone.len()
     );
+
     let left: Vec<Value> = before
         .as_array()
         .unwrap()
@@ -99,10 +103,12 @@ async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
         .cloned()
         .collect();
     assert_eq!(letters(&db).await, json!(left));
+
     let kept: i64 = db
         .scalar("SELECT (parameters ->> 'keep_seconds')::bigint FROM whizbang_operator.operations")
         .await;
     assert_eq!(kept, 30 * 86_400);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -122,6 +128,7 @@ async fn a_purge_needs_a_bound_on_age(db: TestDatabase) {
                 .contains("--older-than")
         );
     }
+
     dlq(&db, &["purge", "--older-than", "30d", "--dry-run"]).expect_status(0);
     assert_eq!(count(&db).await, 1);
 }
@@ -136,20 +143,25 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
         db.insert(odd).await;
         db.insert(finished(table.dead_letter(), 3, "-40d")).await;
     }
+
     let exact =
         r#"{"event_data": {"n": 12345678901234567890.1200, "e": [null, 1e-7]}, "metadata": null}"#;
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope = '{exact}' WHERE source_table = 'wh_inbox'"
     ))
     .await;
+
     let before = db.checksum_wh_tables().await;
     let purged = purge(&db, &["--chunk", "4", "--keep", "90d"]).expect_status(0);
     assert_eq!((totals(&purged), count(&db).await), ([6, 0, 0], 0));
+
     let back = format!("whizbang dlq restore {}", operation(&purged));
     assert!(purged.stderr.contains(&back), "{}", purged.stderr);
+
     let restore = ["restore", &operation(&purged), "--chunk", "4"];
     dlq(&db, &[&restore[..], &["--dry-run"]].concat()).expect_status(0);
     assert_eq!(count(&db).await, 0);
+
     let plan = dlq(&db, &[&restore[..], &["--plan-only"]].concat()).expect_status(0);
     let apply = [
         "operation",
@@ -166,6 +178,7 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
         [6, 0, 0]
     );
     assert_eq!(before, db.checksum_wh_tables().await);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -181,6 +194,7 @@ async fn some_of_a_purge_come_back_by_their_ids(db: TestDatabase) {
                 .to_string(),
         );
     }
+
     let purged = operation(&purge(&db, &[]).expect_status(0));
     let unknown = Uuid::now_v7().to_string();
     let restored = dlq(
@@ -189,6 +203,7 @@ async fn some_of_a_purge_come_back_by_their_ids(db: TestDatabase) {
     )
     .expect_status(3);
     assert_eq!((totals(&restored), count(&db).await), ([1, 0, 1], 1));
+
     // Only a purge can be restored.
     let restored = operation(&restored);
     dlq(&db, &["restore", &restored, &ids[1], "--yes"]).expect_status(6);
@@ -198,6 +213,7 @@ async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
     let id = db.insert(finished(DeadLetter::outbox(), 4, "")).await;
     let purged = operation(&purge(&db, &[]).expect_status(0));
     db.insert(DeadLetter::inbox().id(id)).await;
+
     let before = letters(&db).await;
     assert_eq!(
         totals(&dlq(&db, &["restore", &purged, "--yes"]).expect_status(6)),
@@ -213,6 +229,7 @@ async fn what_is_no_longer_finished_stays(db: TestDatabase) {
         "UPDATE wh_dead_letters SET recovery_status = 0 WHERE dead_letter_id = '{id}'"
     ))
     .await;
+
     let apply = [
         "operation",
         "apply",
@@ -239,12 +256,15 @@ async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
         .await;
     db.insert(finished(DeadLetter::outbox().source(message), 3, "-40d"))
         .await;
+
     let output = purge(&db, &[]).expect_status(6);
     assert!(output.stdout.contains("still-needed"), "{}", output.stdout);
+
     db.execute(&format!(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id = '{open}'"
     ))
     .await;
+
     // The given-up dead letter could still be replayed. Once it is gone, nothing depends on this
     // one.
     assert_eq!(totals(&purge(&db, &[])), [1, 1, 0]);
@@ -261,6 +281,7 @@ async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
             .stdout
             .contains("owner-unknown")
     );
+
     purge(&db, &[&of_ours[..], &["--assume-own"]].concat()).expect_status(0);
     assert_eq!(count(&db).await, 0);
 }

@@ -44,6 +44,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     db.insert(order("late", "100", "EUR").at("-5m")).await;
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-5h").parked())
         .await;
+
     let report = numbers(
         &db,
         &[
@@ -55,6 +56,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
             "payload.currency",
         ],
     );
+
     for (field, count) in [
         ("dead_letters", 5),
         ("not_recovered", 4),
@@ -64,6 +66,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
     ] {
         assert_eq!(report[field], count, "{field}");
     }
+
     assert_eq!(report["errors"][0]["count"], 5);
     assert_eq!(report["timeline"][0]["outbox"], 1);
     assert_eq!(report["money"][0]["amount"], "0.30");
@@ -81,6 +84,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         .args(["dlq", "hold", &id, "--reason", "<img src=x>", "--yes"])
         .run()
         .expect_status(0);
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("incident.html");
     let more = [
@@ -91,6 +95,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         "--currency",
         "payload.note",
     ];
+
     let output = Whizbang::new(&db)
         .args(REPORT)
         .args(more)
@@ -101,6 +106,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
         "{}",
         output.stdout
     );
+
     let page = std::fs::read_to_string(&file).unwrap();
     for text in [
         "&lt;script&gt;",
@@ -110,6 +116,7 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     ] {
         assert!(page.contains(text), "{text}");
     }
+
     for text in [
         "<script",
         "<img",
@@ -119,11 +126,13 @@ async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     ] {
         assert!(!page.to_lowercase().contains(text), "{text}");
     }
+
     Whizbang::new(&db)
         .args(REPORT)
         .args(more)
         .run()
         .expect_status(6);
+
     Whizbang::new(&db)
         .args(REPORT)
         .args(["--until", "4h"])
@@ -136,6 +145,7 @@ async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.execute("DROP TABLE wh_dead_letters CASCADE").await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
+
     let report = numbers(&db, &[]);
     assert!(
         report["dead_letters"].is_null() && report["changes"].is_null(),

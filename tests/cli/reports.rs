@@ -151,6 +151,7 @@ fn no_report_is_left_out_of_the_test_of_reports() {
         .chain(NO_REPORT)
         .map(str::to_owned)
         .collect();
+
     // `dlq replay` is `replay` under another name.
     commands.remove("dlq replay");
     assert_eq!(commands, tested);
@@ -171,6 +172,7 @@ fn check_that_no_flag_is_ignored(
             .find(|one| one.get_long() == flag.strip_prefix("--"))
     };
     let mut flags: Vec<&[&str]> = vec![&["--expect", "999"]];
+
     // Only the report of a single transaction lists overrides. These flags act between
     // transactions.
     if dry_run(&[]).stdout.contains("\"overrides\"") {
@@ -180,10 +182,12 @@ fn check_that_no_flag_is_ignored(
         flags.push(&["--canary", "999"]);
         flags.push(&["--stop-on-refailure", "5%"]);
     }
+
     flags.push(&["--canary-wait", "1m"]);
     if argument("--break-glass").is_some_and(clap::Arg::is_hide_set) {
         flags.push(&["--break-glass"]);
     }
+
     for flag in flags.into_iter().filter(|flag| argument(flag[0]).is_some()) {
         let output = dry_run(flag);
         let text = format!("{}{}", output.stdout, output.stderr);
@@ -205,39 +209,46 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
                 .scheduled_in("1h"),
         )
         .await;
+
     db.insert(Row::outbox().stream(stream)).await;
     let leased = db
         .insert(Row::inbox().leased_by(Uuid::now_v7(), "-1h"))
         .await;
     let parked = db.insert(Row::outbox()).await;
+
     let change = |words: &[&str]| {
         Whizbang::new(&db)
             .args(words.iter().copied())
             .args(["--yes", "--reason", "r", "-o", "json"])
             .run()
     };
+
     let made = change(&["park", &parked.to_string()])
         .expect_status(0)
         .json();
     saga::create_tables(&db).await;
     saga::repair::prepare(&db).await;
+
     let stuck = saga::checkout(1, "PAID")
         .times("-2h", "-1h")
         .insert(&db)
         .await;
     db.execute(&format!("INSERT INTO captures VALUES ('{stuck}', 5)"))
         .await;
+
     let complete = ["saga", "complete", &stuck, "--reason", "r", "--yes"];
     Whizbang::new(&db)
         .config(&saga::repair::by_sql())
         .args(complete)
         .run()
         .expect_status(5);
+
     let awaits =
         "SELECT operation_id FROM whizbang_operator.operations WHERE state = 'awaiting-approval'";
     let awaits: Uuid = db.scalar(awaits).await;
     let held = db.insert(DeadLetter::outbox()).await;
     let dead = db.insert(DeadLetter::outbox().generation(GENERATION)).await;
+
     let other = db
         .insert(
             DeadLetter::outbox()
@@ -245,6 +256,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
                 .body(json!({"total": 1})),
         )
         .await;
+
     let mut planned = Vec::new();
     for name in ["First", "Second", "Third"] {
         db.insert(DeadLetter::outbox().message_type(name)).await;
@@ -256,6 +268,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             "--allow-lossy",
             "--allow-out-of-order",
         ];
+
         let plan = Whizbang::new(&db)
             .args(plan)
             .args(["--reason", "r", "-o", "ids"])
@@ -263,6 +276,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             .expect_status(0);
         planned.push(plan.stdout.trim().to_owned());
     }
+
     let gone = db
         .insert(DeadLetter::outbox().message_type("Gone"))
         .await
@@ -273,15 +287,18 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
     db.execute("DELETE FROM wh_outbox WHERE message_type = 'Gone'")
         .await;
     db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+
     let purged = change(&["dlq", "purge", "--older-than", "1d"])
         .expect_status(0)
         .json();
     db.insert(DeadLetter::outbox().at("-2d").status(4)).await;
+
     let edited = db.insert(DeadLetter::outbox()).await;
     Whizbang::new(&db)
         .args(["invariant", "check", "lease-of-gone-instance"])
         .run()
         .expect_status(1);
+
     let finding: Uuid = db
         .scalar("SELECT finding_id FROM whizbang_operator.findings")
         .await;
@@ -296,6 +313,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("letters.ndjson");
     std::fs::write(&file, line).unwrap();
+
     let book = folder.path().join("book.toml");
     std::fs::write(&book, "[[step]]\nname = \"look\"\nrun = [\"overview\"]\n").unwrap();
     let words = [
@@ -334,6 +352,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             made["summary"]["operation_id"].as_str().unwrap().to_owned(),
         ),
     ];
+
     let mut seen = BTreeSet::new();
     for (command, arguments) in ARGUMENTS {
         let arguments: Vec<&str> = arguments
@@ -345,6 +364,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
                     .map_or(word, |(_, value)| value)
             })
             .collect();
+
         let (arguments, modes): (Vec<&str>, &[&[&str]]) = match arguments.split_last() {
             Some((&"CHANGE", rest)) => (
                 rest.to_vec(),
@@ -352,6 +372,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             ),
             _ => (arguments, &[&[]]),
         };
+
         let run = |flags: &[&str]| {
             let program = Whizbang::new(&db);
             let needs_owner = ["migrate run", "policy set"].contains(command);
@@ -371,19 +392,23 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         if let [dry_run, _] = modes {
             check_that_no_flag_is_ignored(command, |flag| run(&[dry_run, flag].concat()));
         }
+
         for mode in modes {
             let output = run(mode);
             let told = format!("{command} {arguments:?} {mode:?}");
+
             // One row is leased by an instance that is gone.
             let violated = *command == "invariant check" && output.status == 1;
             assert!(
                 violated || [0, 3].contains(&output.status),
                 "{told}: {output:#?}"
             );
+
             let kind = checked(&output.json(), &told);
             seen.insert(kind);
         }
     }
+
     // The demo, fleets and `connect` have their own tests.
     let elsewhere = [
         "demo-work",
@@ -392,6 +417,7 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
         "message-journey",
         "profile",
     ];
+
     let all: BTreeSet<&str> = kinds()
         .iter()
         .map(|kind| kind.name)
@@ -421,17 +447,20 @@ fn checked(report: &Value, told: &str) -> String {
         ["kind", "version", "generated_at", "data", "page", "summary"],
         "{told}"
     );
+
     let name = report["kind"].as_str().unwrap();
     let kind = known
         .get(name)
         .unwrap_or_else(|| panic!("{told}: unknown kind {name}"));
     assert_eq!(report["version"], kind.version, "{told}");
+
     let columns: Vec<&str> = kind
         .columns
         .iter()
         .filter(|column| !column.drawn && !column.per_service)
         .map(|column| column.key)
         .collect();
+
     let rows = report["data"]
         .as_array()
         .unwrap_or_else(|| panic!("{told}: data is no array"));
@@ -448,19 +477,23 @@ fn checked(report: &Value, told: &str) -> String {
         empty || !rows.is_empty(),
         "{told}: no rows to look at: {report}"
     );
+
     for row in rows {
         assert_eq!(keys(row), columns, "{told}");
     }
+
     for key in keys(&report["summary"]) {
         assert!(
             kind.summary.iter().any(|(known, _)| *known == key),
             "{told}: summary has {key}"
         );
     }
+
     let page = &report["page"];
     assert!(
         page.is_null() || keys(page) == ["limit", "count", "next"],
         "{told}: {page}"
     );
+
     name.to_owned()
 }

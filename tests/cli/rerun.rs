@@ -112,6 +112,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(DeadLetter::outbox_of_e().stream(stream)).await;
+
     let exported = move_to_file(&db, &[]).await;
     db.insert(
         DeadLetter::outbox_of_e()
@@ -120,6 +121,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
             .at("-200d"),
     )
     .await;
+
     let deleted = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
     let promoted = promote(&db, db.insert(Row::outbox().stream(stream)).await);
     let pending = db
@@ -146,6 +148,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
         &["undo", &hold],
         &["undo", &park],
     ];
+
     for words in revivals {
         assert_eq!(
             refusal(&db, &[words, &["--again", OUT_OF_ORDER]].concat()),
@@ -153,15 +156,19 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
             "{words:?}"
         );
     }
+
     assert_eq!(refusal(&db, &["dlq", "restore", &deleted]), "stream-purged");
+
     for flags in [&[][..], &["--as-they-were"]] {
         assert_eq!(
             import(&db, &exported, flags).expect_status(6).json()["data"][0]["code"],
             "stream-purged"
         );
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
     screens.add_text("outlook", outlook(&db, &pending));
+
     done(&db, &["dlq", "give-up", &pending]);
 }
 
@@ -183,6 +190,7 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
         "INSERT INTO wh_receptor_handled VALUES ('{event}')"
     ))
     .await;
+
     let letter = db
         .insert(DeadLetter::inbox().source(event).stream(stream).reason(5))
         .await
@@ -191,10 +199,12 @@ async fn a_handled_event_needs_again(db: TestDatabase) {
 
     let refused = import(&db, &exported, &["--as-they-were"]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "already-handled");
+
     import(&db, &exported, &[]).expect_status(0);
     assert_eq!(refusal(&db, &["replay", &letter]), "already-handled");
     assert_eq!(refusal(&db, &["dlq", "unhold", &letter]), "already-handled");
     assert!(outlook(&db, &letter).contains("--again"));
+
     done(&db, &["replay", &letter, "--again"]);
 }
 
@@ -203,6 +213,7 @@ async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let letter = DeadLetter::inbox().source(event).stream(stream).reason(5);
     let letter = db
         .insert(letter.column("last_recovery_at", "2026-01-01T00:00:00Z"))
@@ -212,6 +223,7 @@ async fn an_event_that_was_never_handled_needs_no_flag(db: TestDatabase) {
     db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() + interval '1 day'")
         .await;
     assert_eq!(refusal(&db, &["replay", &letter]), "ran-since");
+
     db.execute("UPDATE wh_receptor_handled_coverage SET covers_from = now() - interval '1 day'")
         .await;
     done(&db, &["replay", &letter]);
@@ -241,6 +253,7 @@ async fn a_superseded_event_needs_a_flag(db: TestDatabase) {
     db.insert(keyed_event(stream, 2, "price")).await;
     assert_eq!(refusal(&db, &["undo", &promote_second]), "superseded");
     assert_eq!(refusal(&db, &["replay", &second.to_string()]), "superseded");
+
     done(&db, &["undo", &promote_second, OUT_OF_ORDER]);
 }
 
@@ -260,12 +273,14 @@ async fn a_superseded_event_may_return_ahead_of_its_successor(db: TestDatabase) 
             .await,
         );
     }
+
     let promoted = promote(&db, events[0]);
     // The service's recovery would append it to the stream.
     assert_eq!(
         refusal(&db, &["dlq", "unhold", &events[0].to_string()]),
         "superseded"
     );
+
     done(&db, &["undo", &promoted]);
 }
 
@@ -291,6 +306,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
     let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Sealed", "now()").await;
+
     let event = db.insert(event_letter(stream, true)).await.to_string();
     let command = db.insert(event_letter(stream, false)).await.to_string();
     assert_eq!(
@@ -302,6 +318,7 @@ async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
         "stream-sealed"
     );
     screens.add_text("outlook", outlook(&db, &event));
+
     done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
 
@@ -321,12 +338,14 @@ async fn an_event_of_an_archived_stream_waits_for_its_restore(db: TestDatabase) 
     ))
     .await;
     assert_eq!(refusal(&db, &replay), "awaits-restore");
+
     db.execute(
         "UPDATE wh_archive_restore_requests SET state = 'Failed', error = 'version_conflict'",
     )
     .await;
     assert_eq!(refusal(&db, &replay), "restore-failed");
     assert!(outlook(&db, &letter).contains("version_conflict"));
+
     db.execute("UPDATE wh_archive_restore_requests SET state = 'Restored'")
         .await;
     db.execute("UPDATE wh_stream_lifecycle SET state = 'Active'")
@@ -356,12 +375,14 @@ async fn lateness_is_judged_by_version(db: TestDatabase) {
         if own_version < cursor_version {
             ids.reverse();
         }
+
         let [own, cursor] = ids;
         db.insert(Row::stored_event(stream, own_version).id(own))
             .await;
         db.insert(Row::stored_event(stream, cursor_version).id(cursor))
             .await;
         db.insert(Row::cursor(stream, Some(cursor))).await;
+
         let letter = db
             .insert(DeadLetter::perspective().stream(stream).event(own))
             .await;
@@ -388,6 +409,7 @@ async fn undoing_a_promote_needs_a_flag_once_its_followers_have_run(db: TestData
         refusal(&db, &["dlq", "unhold", &head.to_string()]),
         "out-of-order"
     );
+
     done(&db, &["undo", &promoted, OUT_OF_ORDER]);
 }
 
@@ -402,6 +424,7 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
     );
     db.insert(Row::cursor(stream, Some(second))).await;
     assert_eq!(refusal(&db, &["undo", &promoted]), "out-of-order");
+
     done(&db, &["undo", &promoted, OUT_OF_ORDER]);
     let trigger =
         "SELECT rewind_trigger_event_id FROM wh_perspective_cursors WHERE status & 32 > 0";
@@ -410,11 +433,13 @@ async fn undoing_the_promote_of_a_late_item_flags_the_rewind(db: TestDatabase) {
 
 async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
     assert!(db.era() < Era::D, "later eras break ties by id");
+
     let stream = Uuid::now_v7();
     let mut events = Vec::new();
     for version in 1..=3 {
         events.push(db.insert(Row::stored_event(stream, version)).await);
     }
+
     for (event, at) in [
         (events[0], "2026-01-01T00:00:00.000001Z"),
         (events[2], "2026-01-01T00:00:00.000002Z"),
@@ -428,6 +453,7 @@ async fn a_replay_that_finds_no_gap_needs_a_flag(db: TestDatabase) {
         )
         .await;
     }
+
     let letter = db
         .insert(DeadLetter::outbox().source(events[1]).stream(stream))
         .await
@@ -451,6 +477,7 @@ async fn an_inbox_row_past_the_cap_is_parked_only_with_a_reset(db: TestDatabase)
         refusal(&db, &["park", &past_cap, "--until", "+2h"]),
         "past-cap"
     );
+
     done(
         &db,
         &["park", &past_cap, "--accept-deletion", "--reset-attempts"],

@@ -28,6 +28,7 @@ fn change(db: &TestDatabase, words: &[&str]) -> (usize, String) {
         .as_str()
         .unwrap()
         .to_owned();
+
     (
         proxy.round_trips() + CONNECTING * proxy.connections(),
         operation,
@@ -61,6 +62,7 @@ async fn a_single_change_takes_few_round_trips() {
         let replayed = count("replay", 40, &["replay", &id, "--allow-out-of-order"]);
         count("undo of a replay", 40, &["undo", &replayed]);
     }
+
     counts.retain(|(.., trips, limit)| trips > limit);
     assert_eq!(counts, []);
 }

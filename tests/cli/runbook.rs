@@ -71,6 +71,7 @@ fn steps(report: &Value) -> Vec<(String, String, Option<i64>)> {
         let text = |key: &str| row[key].as_str().unwrap().to_owned();
         (text("step"), text("result"), row["exit_code"].as_i64())
     };
+
     report["data"]
         .as_array()
         .unwrap()
@@ -110,6 +111,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
             step("look", "done", Some(0)),
         ]
     );
+
     let summary = &report["summary"];
     assert_eq!(
         (
@@ -123,6 +125,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     );
     assert_eq!(dispositions(&db).await, json!([2, 2, 2]));
     assert!(ran.stderr.contains("2/4"), "{}", ran.stderr);
+
     let operations: Value = db
         .scalar(
             "SELECT jsonb_agg(jsonb_build_array(o.action, p.action, o.reason, o.actor, o.state,
@@ -139,6 +142,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
             ["hold", "runbook", "quiet hours", "cron", "settled", 3],
         ])
     );
+
     let whole = Whizbang::new(&db).args(["audit", "verify"]).run();
     whole.expect_status(0);
     let undo = [
@@ -168,6 +172,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
             "reason = 'outage'\n[[step]]\nname = 'only'\nrun = {run}"
         ))
     });
+
     let recorded = "SELECT count(*) FROM whizbang_operator.operations";
     for book in &books {
         book.run(&db, &["--dry-run"]).expect_status(0);
@@ -179,6 +184,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
             (before.clone(), 0)
         );
     }
+
     let check = Book::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
     for (flags, is_recorded) in [(&["--dry-run"][..], false), (&[], true)] {
         check.run(&db, flags).expect_status(0);
@@ -188,6 +194,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
             is_recorded
         );
     }
+
     // Each of them does write in a real run.
     for book in books.iter().rev() {
         let before: i64 = db.scalar(recorded).await;
@@ -218,12 +225,14 @@ async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) 
         (&json!(true), &Value::Null)
     );
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+
     let recorded: Value = db
         .scalar(
             "SELECT to_jsonb(count(*)) FROM whizbang_operator.operations WHERE action <> 'migrate'",
         )
         .await;
     assert_eq!(recorded, 0);
+
     // How a change ends is not known before it is made.
     let after = r#"
 [[step]]
@@ -235,6 +244,7 @@ name = "never"
 run = ["overview"]
 when = { step = "hold", summary = { matched = ">3", done = ">0" } }
 "#;
+
     let report = Book::new(&format!("{HOLD}{after}"))
         .run(&db, &["--dry-run"])
         .expect_status(0)
@@ -252,6 +262,7 @@ when = { step = "hold", summary = { matched = ">3", done = ">0" } }
 
 async fn a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook(db: TestDatabase) {
     letters(&db).await;
+
     // Nobody said yes.
     let ran = Book::new(HOLD).run(&db, &[]).expect_status(5);
     assert_eq!(
@@ -264,6 +275,7 @@ async fn a_failed_step_is_the_last_and_its_exit_code_that_of_the_runbook(db: Tes
         ]
     );
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+
     let recorded: Value = db
         .scalar(
             "SELECT jsonb_agg(jsonb_build_array(o.action, o.state, o.done, o.failed, o.pending))
@@ -282,6 +294,7 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
         .run()
         .expect_status(0);
     assert!(help.stdout.contains(EXAMPLE.trim_end()), "{}", help.stdout);
+
     let folder = tempfile::tempdir().unwrap();
     let example = EXAMPLE.replace("\"paged\"", &format!("{:?}", folder.path().join("paged")));
     let book = Book::new(&example);
@@ -290,6 +303,7 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
         book.run(&db, &[]).expect_status(0).json()["data"][0]["summary"]["done"],
         1
     );
+
     // Whether a later message of its stream has run is unknown, so that a replay leaves it alone.
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
     book.run(&db, &["--dry-run"]).expect_status(12);
@@ -301,9 +315,11 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
             step("page if messages stay", "failed", Some(12))
         ]
     );
+
     book.run(&db, &[]).expect_status(0);
     db.insert(DeadLetter::outbox().at("-1h").reason(8)).await;
     book.run(&db, &[]).expect_status(12);
+
     // Without the line that the error names, the first step is the last.
     let strict = Book::new(&example.replace("allow_skipped = true\n", ""));
     let ended = strict.run(&db, &[]).expect_status(6).json();
@@ -323,12 +339,14 @@ fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
             .args(["--check"])
             .run()
     };
+
     let example = Whizbang::without_database()
         .args(["runbook", "--example"])
         .run()
         .expect_status(0)
         .stdout;
     screens.add_text("stderr", &run(&example).expect_status(0).stderr);
+
     let steps =
         "[[step]]\nname = \"a\"\nrun = [\"fnd\"]\n[[step]]\nname = \"b\"\nrun = [\"dlq list\"]\n";
     screens.add_text("stderr", &run(steps).expect_status(78).stderr);
@@ -340,6 +358,7 @@ async fn a_read_only_runbook_needs_no_record() {
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let book = Book::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
     book.run(&db, &[]).expect_status(0);
+
     let changing = Book::new(HOLD).run(&db, &["--yes"]).expect_status(7);
     assert!(
         changing.stderr.contains("migrate run"),
@@ -352,6 +371,7 @@ async fn a_read_only_runbook_needs_no_record() {
 async fn a_runbook_runs_once_at_a_time() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
+
     // The lock is keyed by the runbook's name. Here another session holds it.
     let slow = Book::new(
         "[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n",
@@ -361,16 +381,19 @@ async fn a_runbook_runs_once_at_a_time() {
         .execute(&mut blocker)
         .await
         .unwrap();
+
     let first = slow
         .command(
             &db,
             &["--statement-timeout", "20s", "--lock-timeout", "20s"],
         )
         .spawn();
+
     // Only one that has the lock keeps the second from running.
     db.until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
     screens.add_text("stderr", &second.stderr);
+
     slow.run(&db, &["--skip-if-running"]).expect_status(0);
     sqlx::raw_sql("ROLLBACK")
         .execute(&mut blocker)
@@ -391,6 +414,7 @@ async fn a_step_over_its_time_is_stopped_and_the_rest_is_not_run() {
         .execute(&mut blocker)
         .await
         .unwrap();
+
     let ran = book.run(&db, &[]).expect_status(10);
     assert_eq!(
         steps(&ran.json()),
@@ -416,6 +440,7 @@ async fn held_up(
         .execute(&mut blocker)
         .await
         .unwrap();
+
     let running = book
         .command(
             db,
@@ -428,10 +453,12 @@ async fn held_up(
             ],
         )
         .spawn();
+
     let begun = Instant::now();
     while db.scalar::<i64>(WAITING).await == 0 {
         assert!(begun.elapsed() < Duration::from_secs(20), "no step waits");
     }
+
     (running, blocker)
 }
 
@@ -441,6 +468,7 @@ async fn a_runbook_that_is_killed_takes_its_step_along() {
     let (running, _blocker) = held_up(&db, &Book::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
     running.wait();
+
     // The next run may start immediately, and must not overlap with this step.
     let begun = Instant::now();
     while db.scalar::<i64>(WAITING).await > 0 {
@@ -458,6 +486,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     let book = Book::new(HOLD);
     let (running, mut blocker) = held_up(&db, &book).await;
     running.signal(nix::sys::signal::Signal::SIGTERM);
+
     let stopped = running.wait();
     assert_eq!(stopped.status, 130, "{stopped:#?}");
     assert_eq!(
@@ -465,10 +494,12 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
         0,
         "the step is gone, and its statement"
     );
+
     sqlx::raw_sql("ROLLBACK")
         .execute(&mut blocker)
         .await
         .unwrap();
+
     let operation: Value = db
         .scalar(
             "SELECT to_jsonb(o) FROM whizbang_operator.operations AS o WHERE o.action = 'runbook'",
@@ -478,6 +509,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
         (&operation["state"], &operation["settled_at"]),
         (&json!("running"), &Value::Null)
     );
+
     let id = operation["operation_id"].as_str().unwrap();
     for verb in ["resume", "cancel"] {
         let refused = Whizbang::new(&db)
@@ -486,6 +518,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
             .expect_status(6);
         screens.add(&refused);
     }
+
     // The lock went with it.
     book.run(&db, &["--dry-run"]).expect_status(0);
 }
@@ -514,14 +547,18 @@ async fn a_wrong_runbook_runs_nothing() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     letters(&db).await;
+
     let book = Book::new(&format!(
         "{HOLD}[[step]]\nname = \"bad\"\nrun = [\"dlq\", \"lst\"]\n"
     ));
+
     for args in [&["--yes"][..], &["--check"]] {
         let refused = book.run(&db, args).expect_status(78);
         screens.add_text("stderr", &refused.stderr);
     }
+
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
+
     let right = Book::new(HOLD).run(&db, &["--check"]).expect_status(0);
     screens.add_text("stderr", &right.stderr);
 }
@@ -548,9 +585,11 @@ async fn all_steps_use_the_same_server_if_the_url_names_several() {
         format!("{url}&load_balance_hosts=random"),
     );
     program.run().expect_status(0);
+
     let used = proxies
         .iter()
         .filter(|proxy| proxy.connections() > 0)
         .count();
+
     assert_eq!(used, 1);
 }

@@ -91,6 +91,7 @@ async fn fill_work_rows(db: &TestDatabase) -> Uuid {
                 WorkTable::Inbox => row.message_type(name),
                 WorkTable::Perspective => row.perspective(name),
             };
+
             let tenant = ["acme", "umbrella"][nth % 2];
             let scope = serde_json::json!({"t": tenant});
             db.insert(if table == WorkTable::Perspective {
@@ -108,6 +109,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
     let stream = fill_work_rows(&db).await.to_string();
     let all = listed(&db, ["poison", "list"], &["--min-attempts", "0"]);
     assert_eq!(all.len(), 24);
+
     let signature = all[0]["signature"].as_str().unwrap();
     let filters: [(&[&str], std::ops::Range<usize>); 17] = [
         (&["--table", "outbox"], 8..9),
@@ -139,6 +141,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
         (&["--older-than", "1day"], 9..10),
         (&["--where", "scope.t=acme", "--failed-only"], 8..9),
     ];
+
     for (filter, expected) in filters {
         let any = [filter, &["--min-attempts", "0"]].concat();
         let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
@@ -149,10 +152,12 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
         let found = listed(&db, ["poison", "list"], any).len();
         assert!(expected.contains(&found), "{filter:?}: {found}");
         assert_eq!(counted(&db, "poison", filter), found as u64, "{filter:?}");
+
         let plan = change(&db, &[&["park", "--all"], filter, &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         assert_eq!(matched(&plan), found as u64, "{filter:?}");
+
         let by = |by: &str| -> u64 {
             let lines = plan.json()["data"].as_array().unwrap().clone();
             lines
@@ -161,6 +166,7 @@ async fn list_histogram_and_change_see_the_same_work_rows(db: TestDatabase) {
                 .map(|line| line["count"].as_u64().unwrap())
                 .sum()
         };
+
         for what in ["all", "table", "reason", "type", "signature"] {
             assert_eq!(by(what), found as u64, "{filter:?} by {what}");
         }
@@ -177,11 +183,13 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
             .at("-2h")
             .without_state()
     };
+
     let ids = [
         db.insert(lost()).await.to_string(),
         db.insert(lost()).await.to_string(),
     ];
     db.insert(Row::inbox().message_type("Sel.Placed")).await;
+
     let stream = stream.to_string();
     let filters: [(&[&str], usize); 13] = [
         (&[], 3),
@@ -198,6 +206,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
         (&["--error-contains", ""], 0),
         (&["--failed-only"], 0),
     ];
+
     for (filter, expected) in filters {
         let any: &[&str] = if filter.iter().any(|word| word.contains("attempt")) {
             &[]
@@ -209,11 +218,13 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
             expected,
             "{filter:?}"
         );
+
         let plan = change(&db, &[&["retry", "--all", "--dry-run"], filter].concat())
             .run()
             .expect_status(0);
         assert_eq!(matched(&plan), expected as u64, "{filter:?}");
     }
+
     for verb in [
         &["park", "--accept-deletion"][..],
         &["unpark"],
@@ -229,6 +240,7 @@ async fn inbox_rows_without_their_state_are_found(db: TestDatabase) {
             }
         }
     }
+
     let stateless = "SELECT count(*) FROM wh_inbox LEFT JOIN wh_inbox_state AS s \
                      USING (message_id) WHERE s IS NULL";
     assert_eq!(db.scalar::<i64>(stateless).await, 2);
@@ -257,6 +269,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             let letter = letter
                 .status([0, 2, 4][nth % 3])
                 .metadata(serde_json::json!({"tenant": nth % 2}));
+
             db.insert(if nth < 2 {
                 letter.stream(stream)
             } else {
@@ -265,9 +278,11 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             .await;
         }
     }
+
     let stream = stream.to_string();
     let all = listed(&db, ["dlq", "list"], &[]);
     assert_eq!(all.len(), 18);
+
     let signature = all[0]["signature"].as_str().unwrap();
     let filters: [(&[&str], usize); 14] = [
         (&["--table", "outbox", "--table", "inbox"], 12),
@@ -285,6 +300,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
         (&["--never-attempted", "--table", "perspective"], 2),
         (&["--where", "metadata.tenant=1"], 9),
     ];
+
     for (filter, expected) in filters {
         assert_eq!(
             listed(&db, ["dlq", "list"], filter).len(),
@@ -292,6 +308,7 @@ async fn list_histogram_and_change_see_the_same_dead_letters(db: TestDatabase) {
             "{filter:?}"
         );
         assert_eq!(counted(&db, "dlq", filter), expected as u64, "{filter:?}");
+
         let plan = change(
             &db,
             &[&["dlq", "give-up", "--all"], filter, &["--dry-run"]].concat(),
@@ -312,6 +329,7 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
         db.insert(DeadLetter::outbox().error(&format!("System.{error}Exception: no")))
             .await;
     }
+
     let counts = |lines: Vec<Value>, signature: &str| -> BTreeMap<String, u64> {
         let count = |line: &Value| {
             (
@@ -323,6 +341,7 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
     };
     let groups = counts(listed(&db, ["dlq", "groups"], &[]), "signature");
     assert_eq!(groups.values().copied().max(), Some(5));
+
     let plan = change(&db, &["dlq", "give-up", "--all", "--dry-run"])
         .run()
         .expect_status(0);
@@ -338,6 +357,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)")
             .await;
     }
+
     let is = async |condition: &str| -> i64 {
         let inbox = match db.era() {
             crate::support::era::Era::D
@@ -347,6 +367,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
             }
             _ => "wh_inbox",
         };
+
         db.scalar(&format!(
             "SELECT (SELECT count(*) FROM wh_outbox WHERE message_type LIKE 'Sel.%' AND {condition})
              + (SELECT count(*) FROM {inbox} WHERE message_type LIKE 'Sel.%' AND {condition})
@@ -355,6 +376,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         ))
         .await
     };
+
     let steps: [(&[&str], &str, i64); 5] = [
         (
             &["park", "--accept-deletion"],
@@ -392,6 +414,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
             0,
         ),
     ];
+
     for (nth, (verb, after, expected)) in steps.into_iter().enumerate() {
         let words = [verb, &["--type", "Sel.*", "--chunk", "5"]].concat();
         let changed = if nth % 2 == 0 {
@@ -403,6 +426,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
                 .as_str()
                 .unwrap()
                 .to_owned();
+
             change(
                 &db,
                 &[
@@ -423,6 +447,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         assert_eq!(done(&changed.expect_status(0)), 18, "{verb:?}");
         assert_eq!(is(after).await, expected, "{verb:?}");
     }
+
     assert_eq!(
         db.scalar::<i64>(
             "SELECT count(*) FROM wh_dead_letters WHERE failure_reason = 4 AND recovery_status = 2"
@@ -430,11 +455,13 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         .await,
         18
     );
+
     // What nobody holds is released from nobody.
     let released = change(&db, &["release", "--all", "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(matched(&released), 0);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -447,6 +474,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         db.insert(Row::outbox().id(id).message_type("Twin")).await;
         db.insert(Row::inbox().id(id).message_type("Twin")).await;
     }
+
     let parked = async |db: &TestDatabase| -> (i64, i64) {
         let inbox = if db.era() >= crate::support::era::Era::D {
             "wh_inbox_state"
@@ -455,11 +483,13 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         };
         let count =
             |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+
         (
             db.scalar(&count("wh_outbox")).await,
             db.scalar(&count(inbox)).await,
         )
     };
+
     let park = [
         "park",
         "--type",
@@ -469,15 +499,18 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
         "--chunk",
         "4",
     ];
+
     let changed = change(&db, &[&park[..], &["--table", "inbox"]].concat())
         .run()
         .expect_status(0);
     assert_eq!((done(&changed), parked(&db).await), (6, (0, 6)));
+
     let changed = change(&db, &park).run().expect_status(0);
     assert_eq!(
         (matched(&changed), done(&changed), parked(&db).await),
         (6, 6, (6, 6))
     );
+
     let changed = change(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"])
         .run()
         .expect_status(0);
@@ -489,16 +522,19 @@ async fn a_table_alone_selects_nothing(db: TestDatabase) {
     let mut screens = Screens::new();
     db.insert(Row::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
+
     let verbs: [&[&str]; 4] = [
         &["promote", "--generation", "g"],
         &["park"],
         &["replay"],
         &["dlq", "note", "seen"],
     ];
+
     for verb in verbs {
         let lost = [verb, &["--table", "outbox", "--yes"]].concat();
         let refused = change(&db, &lost).run().expect_status(2);
         screens.add(&refused);
+
         let all = [verb, &["--table", "outbox", "--all", "--dry-run"]].concat();
         assert_eq!(
             matched(&change(&db, &all).run().expect_status(0)),
@@ -512,6 +548,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     for name in ["Noted.A", "Noted.B", "Other"] {
         db.insert(DeadLetter::outbox().message_type(name)).await;
     }
+
     let noted = change(
         &db,
         &[
@@ -525,11 +562,13 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     )
     .run();
     assert_eq!(done(&noted.expect_status(0)), 2);
+
     let with: i64 = db
         .scalar(
             "SELECT count(*) FROM wh_dead_letters WHERE operator_notes LIKE '%seen by the vendor%'",
         )
         .await;
+
     assert_eq!(with, 2);
 }
 

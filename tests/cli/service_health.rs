@@ -61,6 +61,7 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
             .stdout
             .contains(evidence)
     );
+
     let needs = data(db, &["overview"]).remove(0)["needs"].clone();
     let need = needs
         .as_array()
@@ -72,12 +73,15 @@ fn assert_reported(db: &TestDatabase, check: &str, state: i32, stream: Uuid, evi
         need["remedy"].as_str().unwrap().contains(evidence),
         "{need}"
     );
+
     let sample = format!("check=\"{check}\"}} {state}");
     assert!(run(db, &["metrics"]).stdout.contains(&sample), "{sample}");
+
     let names_it = |row: &Value| {
         row["status"] == "problem" && row["finding"].as_str().unwrap().contains(evidence)
     };
     assert!(data(db, &["doctor"]).iter().any(names_it));
+
     for args in [
         &["stream", "blocked"][..],
         &["stream", "blocked", &stream.to_string()],
@@ -104,10 +108,12 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
             .status(1),
     )
     .await;
+
     assert_ok(&db, "schedules");
     db.execute("UPDATE wh_schedules SET status = 0").await;
     assert_reported(&db, "schedules", 1, stream, "nightly-invoice");
     run(&db, &["check"]).expect_status(1);
+
     run(
         &db,
         &[
@@ -121,6 +127,7 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
         ],
     )
     .expect_status(0);
+
     run(&db, &["check"]).expect_status(0);
 }
 
@@ -134,6 +141,7 @@ async fn an_instance_on_standby_does_not_count_as_working() {
     )
     .await;
     assert_reported(&db, "instances", 2, stream, "StandingBy");
+
     let stuck = lane(&db, stream);
     assert_eq!(
         [&stuck["cause"], &stuck["state"]],
@@ -171,6 +179,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
     require_a_map(&db).await;
     assert_reported(&db, "partition-map", 2, stream, "partition_ownership_mode");
     assert_eq!(lane(&db, stream)["cause"], "partition-map-invalid");
+
     // An expired map stays valid while its members are alive.
     db.execute(
         "INSERT INTO wh_published_partition_assignment
@@ -181,6 +190,7 @@ async fn a_missing_partition_map_matters_only_in_map_mode() {
          FROM wh_service_instances",
     )
     .await;
+
     assert_ok(&db, "partition-map");
 }
 
@@ -199,6 +209,7 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
          FROM wh_service_instances",
     )
     .await;
+
     assert_ok(&db, "roles");
     db.execute(
         "UPDATE wh_role_assignments SET last_vacated_at = now() - interval '20 days', \
@@ -207,6 +218,7 @@ async fn a_required_role_is_reported_once_it_has_been_vacant_for_minutes() {
     .await;
     assert_reported(&db, "roles", 1, stream, "maintainer");
     assert_eq!(data(&db, &["check", "roles"])[0]["measures"][0]["value"], 2);
+
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await;
     assert_ok(&db, "roles");
@@ -222,6 +234,7 @@ async fn an_overdue_rewind_is_reported(db: TestDatabase) {
             .column("rewind_flagged_at", time("-1m")),
     )
     .await;
+
     assert_ok(&db, "rewinds");
     db.execute(
         "UPDATE wh_perspective_cursors SET rewind_first_flagged_at = now() - interval '3 days'",
@@ -248,6 +261,7 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
          FROM generate_series(1, 21000) AS n",
     )
     .await;
+
     let quick = data(&db, &["check"])
         .into_iter()
         .find(|row| row["check"] == "rewinds")
@@ -256,6 +270,7 @@ async fn a_large_cursor_table_is_searched_in_full_only_on_request() {
         quick["command"].as_str().unwrap().contains("check rewinds"),
         "{quick}"
     );
+
     run(&db, &["check", "rewinds"]).expect_status(1);
 }
 
@@ -265,6 +280,7 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
     db.insert(Row::deduplication(Uuid::now_v7(), 1).column("first_seen_at", time("-50d")))
         .await;
     assert_reported(&db, "maintenance", 1, stream, "wh_message_deduplication");
+
     let set = |key: &str, value: &str| {
         format!(
             "INSERT INTO wh_settings (setting_key, setting_value, value_type)
@@ -277,6 +293,7 @@ async fn rows_that_maintenance_should_have_deleted_are_reported(db: TestDatabase
     db.insert(Row::outbox().at("-20d").processed("-20d")).await;
     run(&db, &["check", "maintenance"]).expect_status(1);
     db.execute(&set("debug_mode", "true")).await;
+
     assert_ok(&db, "maintenance");
 }
 
@@ -294,6 +311,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
         )
         .await
         .to_string();
+
     assert_ok(&db, "event-bodies");
     db.execute("DELETE FROM wh_event_body").await;
     assert_reported(&db, "event-bodies", 1, stream, &item);
@@ -301,8 +319,10 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
         data(&db, &["stream", "blocked", "--stalled"])[0]["cause"],
         "never-event-body-missing"
     );
+
     let remedy = lane(&db, stream)["remedies"][0]["command"].clone();
     assert!(remedy.as_str().unwrap().contains("--give-up"), "{remedy}");
+
     let give_up = [
         "promote",
         &item,
@@ -313,6 +333,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
         "1",
     ];
     run(&db, &[&give_up[..], &["--reason", "r", "--yes"]].concat()).expect_status(0);
+
     assert_ok(&db, "event-bodies");
 }
 
@@ -327,6 +348,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
          REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC"
     ))
     .await;
+
     let (role, url) = db.create_role().await;
     db.execute(
         &run(&db, &["migrate", "grants", "--role", &role, "--read-only"])
@@ -334,6 +356,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
             .stdout,
     )
     .await;
+
     let as_role = |args: &[&str]| {
         Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", &url)
@@ -351,6 +374,7 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
          REVOKE EXECUTE ON FUNCTION wh_instance_may_claim FROM {role}"
     ))
     .await;
+
     for args in [
         &["check"][..],
         &["overview"],
@@ -365,5 +389,6 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
         screens.add_text(&args.join(" "), warnings.collect::<Vec<_>>().join("\n"));
         assert_eq!(output.stderr.matches("warning:").count(), 1, "{output:#?}");
     }
+
     as_role(&["check", "roles"]).expect_status(3);
 }

@@ -38,6 +38,7 @@ async fn reports_carry_no_secrets_in_any_format() {
         .insert(Row::outbox().failed(ERROR).parked())
         .await
         .to_string();
+
     let run = |args: &[&str]| {
         Whizbang::new(&db)
             .config(CONFIG)
@@ -46,6 +47,7 @@ async fn reports_carry_no_secrets_in_any_format() {
             .expect_status(0)
             .stdout
     };
+
     run(&[
         "dlq",
         "hold",
@@ -56,6 +58,7 @@ async fn reports_carry_no_secrets_in_any_format() {
         "erika@example.com",
         "--yes",
     ]);
+
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("incident.html");
     let report = |more: &[&str]| run(&[&["report", "--within", "1m"], more].concat());
@@ -63,12 +66,14 @@ async fn reports_carry_no_secrets_in_any_format() {
     let mut outputs = vec![std::fs::read_to_string(&file).unwrap()];
     outputs.extend(["json", "ndjson", "csv"].map(|format| report(&["-o", format])));
     outputs.extend([&id, &row].map(|id| run(&["message", "report", id])));
+
     for output in &outputs {
         assert!(
             output.contains("Shop.StoreException: Host=db;Password=[redacted]"),
             "{output}"
         );
     }
+
     for output in outputs.iter().chain([&summary]) {
         assert_eq!(
             SECRETS.iter().find(|secret| output.contains(*secret)),
@@ -85,6 +90,7 @@ fn checking_a_runbook_redacts_configured_keys() {
     let book = "reason = 'x'\n[[step]]\nname = 'look'\n\
                 run = ['dlq', 'list', '--where', 'payload.badge=mauve']\n";
     std::fs::write(&file, book).unwrap();
+
     let check = |config| {
         Whizbang::without_database()
             .config(config)
@@ -108,6 +114,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
         )
         .await;
     }
+
     let config = "[[classify]]\nname = 'code'\nverdict = 'probe'\nerror_contains = ['code 73']\n";
     let groups = |more: &[&str]| {
         let program = Whizbang::new(&db)
@@ -116,6 +123,7 @@ async fn errors_that_differ_only_in_a_number_can_have_different_verdicts() {
         program.args(more).run().expect_status(0).json()["data"].clone()
     };
     assert_eq!(groups(&[])[0]["count"], 4);
+
     for (verdict, count) in [("retry", 2), ("compensate", 1), ("probe", 1)] {
         assert_eq!(
             groups(&["--verdict", verdict])[0]["count"],
@@ -132,6 +140,7 @@ async fn find_ignores_case_and_json_escapes() {
     db.insert(DeadLetter::outbox().body(json!({"p": {"note": text}})))
         .await;
     db.insert(Row::outbox().failed(text)).await;
+
     for sought in ["SAY \"hi\" TO", "c:\\größe", "山田"] {
         let found = Whizbang::new(&db)
             .args(["find", sought, "--within", "1m", "-o", "json"])

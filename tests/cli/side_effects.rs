@@ -38,6 +38,7 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
            EXECUTE FUNCTION remember()",
     )
     .await;
+
     // The trial before each change inserts an outbox row too. That must not count.
     let letter = db.insert(DeadLetter::alone()).await.to_string();
     assert_eq!(
@@ -61,6 +62,7 @@ async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
         db.name()
     ))
     .await;
+
     let row = db.insert(Row::outbox()).await.to_string();
     assert_eq!(
         done(&db, &["park", &row])["after"]["side_effects"],
@@ -81,6 +83,7 @@ async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
            gen_random_uuid(), true, now())"
     ))
     .await;
+
     let item = Row::perspective_event()
         .stream(stream)
         .event(event)
@@ -111,9 +114,11 @@ async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
     done(&db, &["dlq", "give-up", &item.to_string()]);
     db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '200 days'")
         .await;
+
     let before = db.checksum_wh_tables().await;
     let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
     assert_eq!(progress(&db).await.as_array().unwrap().len(), 1);
+
     done(&db, &["dlq", "restore", &purged]);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
@@ -127,6 +132,7 @@ async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
          dead_lettered_at = now() - interval '200 days'",
     )
     .await;
+
     let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
     done(&db, &["dlq", "restore", &purged]);
     assert_eq!(progress(&db).await, before);
@@ -145,6 +151,7 @@ async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
          VALUES ('{event}', 'AddBonus', gen_random_uuid(), now())"
     ))
     .await;
+
     let before = progress(&db).await;
     let imported = operation(import(&db, &exported, &[]));
     done(&db, &["undo", &imported]);

@@ -40,6 +40,7 @@ async fn service(db: &TestDatabase) -> Service {
         let stream = Uuid::now_v7();
         let event = db.insert(Row::stored_event(stream, 1)).await;
         db.insert(Row::active_stream(stream, Some(owner))).await;
+
         let item = Row::perspective_event()
             .stream(stream)
             .event(event)
@@ -50,8 +51,10 @@ async fn service(db: &TestDatabase) -> Service {
             item
         })
         .await;
+
         streams.push(stream);
     }
+
     db.insert(Row::outbox().at("-9m").parked()).await;
     Service {
         owner,
@@ -125,17 +128,20 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
 
     silent_since(&db, owner, "-45s").await;
     assert_eq!(need_somebody(&db), 1);
+
     let told = owner.to_string();
     for args in [&["overview"][..], &["stream", "blocked"]] {
         let notes = run(&db, args).expect_status(0).stderr;
         assert!(notes.contains(&told), "{notes}");
         screens.add_text(&args.join(" "), notes);
     }
+
     assert!(
         run(&db, &["check", "instances", "blocked-streams"])
             .stdout
             .contains(&told)
     );
+
     let (lane, text, remedies) = explained(&db, stream);
     assert_eq!(
         (&lane["cause"], &lane["stalled"]),
@@ -144,6 +150,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert!(text.contains(&told), "{text}");
     screens.add_text("stopped", text);
     assert_eq!(remedies, ["wait"], "a healthy message is no dead letter");
+
     let (lane, text, remedies) = explained(&db, worked_on);
     assert_eq!(
         (&lane["cause"], &lane["stalled"]),
@@ -154,6 +161,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
 
     silent_since(&db, owner, "-16m").await;
     assert_eq!(need_somebody(&db), 1 + OWNED);
+
     let (lane, text, remedies) = explained(&db, stream);
     assert_eq!(
         (&lane["cause"], &lane["stalled"]),
@@ -162,6 +170,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert!(text.contains(" 1m"), "{text}");
     screens.add_text("overdue", text);
     assert_eq!(remedies, ["wait"]);
+
     // An instance that has just started has had no time for it yet.
     db.execute(&format!(
         "UPDATE wh_service_instances SET started_at = now() WHERE instance_id <> '{owner}'"
@@ -180,6 +189,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'")
         .await;
     assert_eq!(need_somebody(&db), 1);
+
     let overview = run(&db, &["overview"]).expect_status(0);
     assert!(
         !overview.stderr.contains(&owner.to_string()),
@@ -187,6 +197,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
         overview.stderr
     );
     screens.add_text("needs", &json(&db, &["overview"])["data"][0]["needs"]);
+
     for stream in [stream, worked_on] {
         let (lane, text, remedies) = explained(&db, stream);
         assert_eq!(
@@ -196,6 +207,7 @@ async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
         screens.add_text("explanation", text);
         assert_eq!(remedies, ["wait"]);
     }
+
     // An item with many attempts may be what crashes the instances.
     db.execute("UPDATE wh_perspective_events SET attempts = 5")
         .await;
@@ -214,10 +226,13 @@ async fn a_lease_of_an_instance_that_stopped_is_no_finding_at_once(db: TestDatab
                 "--no-record",
             ],
         );
+
         report["data"][0]["violations"].as_i64().unwrap()
     };
+
     silent_since(&db, owner, "-45s").await;
     assert_eq!(violated(), 0);
+
     silent_since(&db, owner, "-16m").await;
     assert_eq!(violated(), 1);
 }

@@ -32,15 +32,18 @@ async fn ids_are_those_of_rows_that_block_or_stall(db: TestDatabase) {
         .insert(Row::outbox().stream(stream).at("-8m").parked())
         .await;
     db.insert(Row::outbox().stream(stream).at("-7m")).await;
+
     // Nothing is wrong with these, and promoting one of them would lose its place.
     db.insert(Row::inbox().stream(stream)).await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
     db.insert(Row::perspective_event().stream(stream).event(event))
         .await;
+
     let shown = blocked(&db, stream, &["-o", "json"])
         .expect_status(0)
         .json();
     assert_eq!(shown["data"].as_array().unwrap().len(), 3, "{shown}");
+
     let ids = blocked(&db, stream, &["-o", "ids"]).expect_status(0).stdout;
     assert_eq!(ids, format!("{head}\n"));
 }
@@ -49,6 +52,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
+
     // The outbox worker gives up the row that it claims as attempt 10.
     let head = Row::outbox()
         .stream(stream)
@@ -74,6 +78,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     let wait = remedy("wait");
     assert_eq!(wait["claimable"], 1, "{wait}");
     screens.add_text("effect", &wait["effect"]);
+
     // The command that is printed is one that is not refused.
     let command = remedy("retry")["command"]
         .as_str()
@@ -85,12 +90,14 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
         .args(["--yes"])
         .run()
         .expect_status(0);
+
     // Some eras give out a stream row by row.
     let mut claimed = worker.claim(WorkTable::Outbox).await;
     if claimed.len() == 1 {
         assert!(worker.complete(WorkTable::Outbox, head).await);
         claimed.extend(worker.claim(WorkTable::Outbox).await);
     }
+
     assert_eq!(claimed, [head, follower]);
 }
 

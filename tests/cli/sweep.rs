@@ -30,6 +30,7 @@ fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
         "-o",
         "json",
     ];
+
     Whizbang::new(db)
         .args(fixed)
         .args(args.iter().copied())
@@ -67,6 +68,7 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
             if status == 1 && db.era() >= Era::E {
                 continue; // What was put back would run twice: ours leaves it alone.
             }
+
             for swept in [false, true] {
                 let mut letter = table
                     .dead_letter()
@@ -80,13 +82,16 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
                 if swept {
                     letter = letter.column("retried_on_generations", json!([NEXT]));
                 }
+
                 db.insert(letter.clone()).await;
                 other.insert(letter).await;
             }
         }
     }
+
     let before = letters(&db).await;
     assert_eq!(before, letters(&other).await);
+
     let released: i32 = other
         .scalar(&format!(
             "SELECT reset_dead_letters_for_generation('{NEXT}')"
@@ -98,6 +103,7 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
         (&json!(released), &json!(released))
     );
     assert_eq!(before, letters(&db).await);
+
     let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
     assert!(
@@ -110,6 +116,7 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
         sweep(&db, &["--yes"]).expect_status(0).json()["summary"]["matched"],
         0
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -133,24 +140,28 @@ async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
                 .generation("old"),
         )
         .await;
+
     db.insert(
         DeadLetter::outbox()
             .message_type("Ours.Placed")
             .generation("older"),
     )
     .await;
+
     db.insert(
         DeadLetter::outbox()
             .message_type("Other.Placed")
             .generation("old"),
     )
     .await;
+
     let filter = ["--type", "Ours.*", "--died-under", "old", "--yes"];
     assert_eq!(
         sweep(&db, &filter).expect_status(0).json()["summary"]["matched"],
         1
     );
     assert!(pending(&db, ours).await);
+
     sweep(&db, &["--generation", "", "--yes"]).expect_status(2);
 }
 
@@ -160,6 +171,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
         .insert(DeadLetter::outbox().source(row.key()).status(1))
         .await;
     db.insert(row).await;
+
     // What an operator gave up stays, although the service's sweep makes it pending; it would not
     // recover it then.
     let given_up = db
@@ -168,6 +180,7 @@ async fn what_the_service_would_run_twice_is_not_swept(db: TestDatabase) {
     let before = letters(&db).await;
     let output = sweep(&db, &["--yes", "--assume-own", "--break-at-most-once"]).expect_status(6);
     assert_eq!(output.json()["summary"]["skipped"], 2);
+
     let codes: String = db
         .scalar("SELECT string_agg(code, ' ' ORDER BY code) FROM whizbang_operator.items")
         .await;
@@ -184,6 +197,7 @@ async fn a_planned_sweep_is_applied_later(db: TestDatabase) {
         "UPDATE wh_dead_letters SET operator_disposition = 2 WHERE dead_letter_id = '{held}'"
     ))
     .await;
+
     let apply = [
         "operation",
         "apply",

@@ -39,6 +39,7 @@ fn follow(demo: &Demo, output: &Output, start: &str) -> Output {
     let line = line
         .unwrap_or_else(|| panic!("`{start}` is not suggested:\n{text}"))
         .replace("'..'", "r");
+
     demo.run(&line.split(' ').skip(1).chain(["--yes"]).collect::<Vec<_>>())
 }
 
@@ -61,6 +62,7 @@ fn each_count_equals_the_rows_of_its_command() {
         else {
             continue;
         };
+
         let command = line["command"]
             .as_str()
             .unwrap()
@@ -76,6 +78,7 @@ fn each_count_equals_the_rows_of_its_command() {
         assert_eq!(listed.sum::<u64>(), count, "{line}");
         compared += 1;
     }
+
     assert_eq!(compared, 7);
     assert_eq!(
         rows(&demo, "report")[0]["needs"][1]["text"],
@@ -93,15 +96,18 @@ fn the_suggested_commands_change_something_and_held_work_stays_listed() {
             .stderr
             .contains("whizbang replay --verdict retry --status undecided")
     );
+
     run(
         &demo,
         "replay --verdict retry --status undecided --reason r --yes",
     )
     .expect_status(3);
     assert!(!run(&demo, groups).stderr.contains("--verdict retry"));
+
     follow(&demo, &run(&demo, groups), "dlq hold").expect_status(0);
     follow(&demo, &run(&demo, groups), "dlq give-up").expect_status(0);
     run(&demo, "dlq hold --status needs-decision --reason r --yes").expect_status(0);
+
     let overview = &rows(&demo, "overview")[0];
     let checks = |list: &str| {
         overview[list]
@@ -138,11 +144,13 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
             .iter()
             .all(|row| row["next"].is_string())
     );
+
     run(
         &demo,
         &format!("saga compensate {saga} --again --reason r --yes"),
     )
     .expect_status(0);
+
     assert_eq!(open(), 0);
 }
 
@@ -156,11 +164,13 @@ fn the_overview_and_a_preview_fit_a_small_terminal() {
                 .chain(["--profile", "demo", "--no-color"])
                 .collect::<Vec<_>>(),
         );
+
         let screen = command
             .spawn_on_terminal_of(24, 80)
             .finish()
             .expect_status(0)
             .stdout;
+
         // A progress bar redraws its line.
         let lines: Vec<&str> = screen
             .lines()
@@ -179,6 +189,7 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
             .run()
             .expect_status(0)
     };
+
     let letter = db.insert(DeadLetter::outbox()).await;
     let folder = tempfile::tempdir().unwrap();
     let runbook = folder.path().join("cron.toml");
@@ -188,6 +199,7 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
          run = ['dlq', 'give-up', '--type', 'Nothing']\n",
     )
     .unwrap();
+
     run(&format!(
         "dlq hold {letter} --reason by-hand --yes --actor maria"
     ));
@@ -206,6 +218,7 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
            WHERE o.actor = 'maria'",
     )
     .await;
+
     let report = run("report --within 1m -o json").json();
     let changes = report["data"][0]["changes"].as_array().unwrap();
     assert_eq!(changes.len(), 200);

@@ -47,6 +47,7 @@ fn park(program: Whizbang, id: Uuid) -> Whizbang {
 fn trouble(output: Output, status: i32) -> String {
     let output = output.expect_status(status);
     assert_eq!(output.stdout, "");
+
     let lines = output
         .stderr
         .lines()
@@ -166,9 +167,11 @@ async fn several_schemas_and_none_named(db: TestDatabase) {
         "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
     )
     .await;
+
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
     screens.add_text("read", trouble(output, 2));
     screens.add_text("change", trouble(park(Whizbang::new(&db), id).run(), 2));
+
     let output = park(Whizbang::new(&db), id).args(["--all-schemas"]).run();
     screens.add_text("change of all schemas", trouble(output, 2));
 }
@@ -180,17 +183,20 @@ async fn a_role_without_privileges(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     screens.add_text("read", trouble(at(&url).args(["dlq", "list"]).run(), 9));
     screens.add_text("change", trouble(park(at(&url), id).run(), 9));
+
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, public TO {role};
          GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, public TO {role};
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO {role}"
     ))
     .await;
+
     at(&url).args(["dlq", "list"]).run().expect_status(0);
     screens.add_text(
         "change by a reader",
         server_trouble(park(at(&url), id).run(), 9, "permission denied"),
     );
+
     // The plan needs no privilege to change anything.
     let preview = park(at(&url), id)
         .args(["--dry-run", "-o", "json"])
@@ -222,6 +228,7 @@ async fn a_read_only_server(db: TestDatabase) {
             "read-only transaction",
         ),
     );
+
     let preview = park(Whizbang::new(&db), id)
         .args(["--dry-run", "-o", "json"])
         .run()
@@ -266,6 +273,7 @@ async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
             .status,
         6
     );
+
     let args = ["audit", "list", "--target", &id.to_string(), "-o", "json"];
     let list = Whizbang::new(&db).args(args).run().expect_status(0).json();
     let record = &list["data"][0];
@@ -291,9 +299,11 @@ async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestData
     let output = park(Whizbang::new(&db), id)
         .args(["--timeout", "500ms", "--lock-timeout", "20s"])
         .run();
+
     // How far the command gets depends on timing, so there is no snapshot.
     let error = trouble(output, 10);
     assert!(error.contains("--timeout"), "{error}");
+
     until_it_is_gone(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -309,6 +319,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     until_it_waits(&db).await;
     running.signal(Signal::SIGINT);
     screens.add_text("error", trouble(running.wait(), 130));
+
     until_it_is_gone(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -326,11 +337,13 @@ async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started
     let id = db.insert(Row::outbox()).await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
     let waiting = || park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
+
     // The test runner may ignore SIGHUP, and child processes would inherit that.
     let running = waiting().through(["env", "--default-signal=HUP"]).spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGHUP);
     screens.add_text("error", trouble(running.wait(), 130));
+
     until_it_is_gone(&db).await;
 
     let running = waiting().through(["nohup"]).spawn();
@@ -360,16 +373,19 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
             parked,
             "cut after {round_trips}: {output:#?}"
         );
+
         if output.status == 0 {
             assert!(parked && round_trips > 5, "{round_trips}");
             return;
         }
+
         assert_eq!(output.status, 8, "cut after {round_trips}: {output:#?}");
         assert!(
             output.stderr.contains("error: ") && output.stderr.contains("  hint: "),
             "{}",
             output.stderr
         );
+
         if parked {
             // The answer to COMMIT was lost: it must not say that nothing was done.
             assert!(
@@ -380,6 +396,7 @@ async fn a_server_that_goes_away_at_any_moment_leaves_all_or_nothing(db: TestDat
             return;
         }
     }
+
     panic!("it never came to an end");
 }
 
@@ -387,8 +404,10 @@ async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: Tes
     let id = db.insert(Row::outbox()).await;
     let proxy = Proxy::new(&db);
     proxy.lose_the_answer_to_commit();
+
     let output = park(at(proxy.url()), id).run().expect_status(8);
     assert!(output.stderr.contains("was committed"), "{}", output.stderr);
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -399,6 +418,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: Tes
         "{}",
         output.stderr
     );
+
     let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;
     assert_eq!(parked, "infinity");
 }
@@ -409,12 +429,14 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
         db.insert(Row::outbox()).await,
         db.insert(Row::inbox()).await,
     ];
+
     // Others keep the pooler's two sessions busy in turn, so that a transaction seldom meets the
     // session of the last.
     let programs: Vec<_> = (0..4)
         .map(|_| at(pooler.url()).args(["dlq", "list", "-o", "json"]))
         .collect();
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
+
     for id in ids {
         let report = park(at(pooler.url()), id)
             .args(["--accept-deletion", "-o", "json"])
@@ -424,9 +446,11 @@ async fn a_pooler_in_transaction_mode_serves_reads_and_changes(db: TestDatabase)
             Some(1)
         );
     }
+
     for process in running {
         process.wait().expect_status(0);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
             .await,

@@ -109,8 +109,10 @@ async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
         before,
         "{args:?} changed nothing"
     );
+
     program(db, &changed.undo_command()).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
+
     // A second undo skips everything, even with the flags that the first one needed.
     let operation = changed.json()["summary"]["operation_id"]
         .as_str()
@@ -124,6 +126,7 @@ async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
     let again = undo(db, &operation, &flags).expect_status(6);
     assert_eq!(skipped(&again).0, "already-undone", "{args:?}");
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
+
     Whizbang::new(db)
         .args(["audit", "verify"])
         .run()
@@ -140,6 +143,7 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
         &["retry", "--at", "+3h", "--reset-attempts"],
         &["release"],
     ];
+
     for table in WorkTable::ALL {
         let row = || table.row().attempts(12).failures(11).failed("no");
         for step in steps {
@@ -151,17 +155,20 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
                         .await
                 }
             };
+
             let accept: &[&str] = if step[0] == "unpark" || step[0] == "retry" || step[0] == "park"
             {
                 &["--accept-deletion"]
             } else {
                 &[]
             };
+
             let past_cap = step[0] == "park" && table == WorkTable::Inbox;
             let reset: &[&str] = if past_cap { &["--reset-attempts"] } else { &[] };
             there_and_back(&db, &[step, accept, reset, &[&id.to_string()]].concat()).await;
         }
     }
+
     if db.era() >= Era::D {
         let stateless = db
             .insert(Row::inbox().at("-8d").without_state())
@@ -194,6 +201,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
             }
         }
     }
+
     // JSON null differs from SQL NULL.
     let id = db
         .insert(Row::outbox().column("stream_id", json!(null)))
@@ -202,6 +210,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
     db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'")
         .await;
     there_and_back(&db, &["promote", "--generation", "1.0", &id]).await;
+
     // One change of many tables.
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
@@ -211,6 +220,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
                 .to_string(),
         );
     }
+
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
     for which in [&ids[..], &["--attempts", "10"]] {
         there_and_back(&db, &[&["promote", "--generation", "1.0"], which].concat()).await;
@@ -226,6 +236,7 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
         let row = row.column("recovery_attempts", 2);
         let message = Uuid::now_v7();
         let letter = db.insert(row.source(message)).await;
+
         if table == WorkTable::Perspective {
             let stream: Uuid = db
                 .scalar(&format!(
@@ -238,17 +249,21 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
                      WHERE dead_letter_id = '{letter}'"
                 ))
                 .await;
+
             db.insert(Row::stored_event(stream, 1).id(event)).await;
         }
+
         if table == WorkTable::Inbox {
             db.insert(Row::deduplication(message, 4)).await;
         }
+
         for flags in [&[][..], &["--reset-observations"]] {
             let id = letter.to_string();
             let words = [&["replay"], flags, &SURROUNDINGS[..], &[&id]].concat();
             there_and_back(&db, &words).await;
         }
     }
+
     // An older dead letter of the message is given up with it.
     let message = Uuid::now_v7();
     db.insert(
@@ -258,10 +273,12 @@ async fn an_undone_replay_leaves_every_table_as_it_was(db: TestDatabase) {
             .column("operator_notes", "look"),
     )
     .await;
+
     let newest = db
         .insert(DeadLetter::outbox().source(message).at("-1h"))
         .await
         .to_string();
+
     there_and_back(
         &db,
         &[
@@ -284,6 +301,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         )
         .await
         .to_string();
+
     let given_up = db
         .insert(
             DeadLetter::inbox()
@@ -292,6 +310,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         )
         .await
         .to_string();
+
     let steps: [&[&str]; 8] = [
         &["dlq", "hold", &pending],
         &["dlq", "hold", "--until-deploy", &pending],
@@ -315,6 +334,7 @@ async fn an_undone_decision_leaves_every_table_as_it_was(db: TestDatabase) {
         ],
         &["dlq", "hold", "--status", "pending"],
     ];
+
     for step in steps {
         there_and_back(&db, step).await;
     }
@@ -328,13 +348,16 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
                 .at("-1h")
                 .column("retried_on_generations", json!(["0.9", "a,\"b"]))
         };
+
         db.insert(letter().column("next_recovery_at", time("3h")))
             .await;
+
         // From era E on that is no longer swept: its message was requeued.
         let began = i32::from(db.era() < Era::E);
         db.insert(letter().status(began).column("operator_notes", "look"))
             .await;
     }
+
     there_and_back(&db, &["dlq", "sweep", "--generation", "2.0"]).await;
     there_and_back(
         &db,
@@ -364,9 +387,11 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
                 .column("operator_notes", "first\nsecond");
             let letter = db.insert(row).await.to_string();
             let words = ["dlq", "edit", &letter, "--body", "-"];
+
             there_and_back_with(&db, &[&words[..], &SURROUNDINGS[..]].concat(), BODY).await;
         }
     }
+
     // An older dead letter of the message is given up with it.
     let message = Uuid::now_v7();
     db.insert(
@@ -376,6 +401,7 @@ async fn an_undone_edit_leaves_every_table_as_it_was(db: TestDatabase) {
             .column("operator_notes", "look"),
     )
     .await;
+
     let newest = db
         .insert(DeadLetter::outbox().source(message).at("-1h"))
         .await
@@ -406,6 +432,7 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
                 .column("operator_notes", "no use"),
         )
         .await;
+
         db.insert(
             table
                 .dead_letter()
@@ -415,16 +442,19 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
         )
         .await;
     }
+
     let lines = move_out(&db).await;
     let other = db.insert(DeadLetter::outbox()).await;
     let import = ["dlq", "import", "-", "--max-items", "9"];
     there_and_back_with(&db, &import, &lines).await;
+
     there_and_back_with(
         &db,
         &[&import[..], &["--as-they-were", "--chunk", "2"]].concat(),
         &lines,
     )
     .await;
+
     let left: Vec<Uuid> = db
         .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
         .await;
@@ -441,17 +471,20 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
         let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
         let words = [&["dlq", "edit", &letter, "--body", "-"], &SURROUNDINGS[..]].concat();
         let operation = change_with(&db, &words, BODY);
+
         if then == "claim" {
             assert_eq!(worker.claim(WorkTable::Outbox).await.len(), 1);
         } else {
             change(&db, &["dlq", "note", &letter, "seen"]);
         }
+
         let before = db.checksum_wh_tables().await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{then}: {message}");
         assert!(message.contains(why), "{then}: {message}");
         assert_eq!(db.checksum_wh_tables().await, before, "{then}");
     }
+
     db.execute("DELETE FROM wh_dead_letters").await;
     let letters = [
         db.insert(DeadLetter::outbox()).await,
@@ -464,6 +497,7 @@ async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
         totals(&undo(&db, &operation, &[]).expect_status(3)),
         [2, 1, 1, 0, 0]
     );
+
     let left: Vec<Uuid> = db
         .scalar("SELECT array_agg(dead_letter_id) FROM wh_dead_letters")
         .await;
@@ -477,6 +511,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
             db.execute("UPDATE wh_dead_letters SET metadata = 'null'")
                 .await;
         }
+
         let before = db.checksum_wh_tables().await;
         let operation = change(&db, &[&["replay"], &SURROUNDINGS[..], &[&letter]].concat());
         db.execute(&format!(
@@ -525,6 +560,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
             ),
         ),
     ];
+
     for (change_made, then) in rows {
         let operation = change(&db, change_made);
         db.execute(&then).await;
@@ -544,11 +580,13 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
         let operation = change(&db, &[&["replay"], &SURROUNDINGS[..], &[&letter]].concat());
         let claimed = worker.claim(table).await;
         assert_eq!(claimed.len(), 1, "{table:?}");
+
         let before = db.checksum_wh_tables().await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{table:?}: {message}");
         assert!(message.contains("instance_id"), "{message}");
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
+
         worker.complete(table, claimed[0]).await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{table:?}: {message}");
@@ -569,6 +607,7 @@ async fn what_would_run_twice_is_not_taken_back(db: TestDatabase) {
         skipped(&undo(&db, &operation, &[]).expect_status(6)).0,
         "already-back"
     );
+
     // It came back from another dead letter after this one was made, and ran.
     let message = db.insert(Row::outbox()).await;
     let operation = change(&db, &["promote", "--generation", "1", &message.to_string()]);
@@ -605,6 +644,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let row = row.to_string();
     let letter = letter.to_string();
     let stream = stream.to_string();
+
     let schedules = || {
         db.scalar::<i64>(
             "SELECT (SELECT count(*) FROM wh_outbox WHERE scheduled_for < now() + interval '4h')
@@ -612,6 +652,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
                WHERE next_recovery_at = '2126-01-01T00:00:00Z')",
         )
     };
+
     for (keep, free) in [
         (vec!["park", &row, "--actor", "ada"], vec!["unpark", &row]),
         (
@@ -627,8 +668,10 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
         change(&db, &keep);
         let freed = change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
+
         undo(&db, &freed, &[]).expect_status(0);
         assert_eq!(schedules().await, 1, "{keep:?}");
+
         if keep.contains(&"ada") {
             let blocked = Whizbang::new(&db)
                 .args(["stream", "blocked", &stream])
@@ -640,6 +683,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
                 blocked.stdout
             );
         }
+
         change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
     }
@@ -660,13 +704,16 @@ async fn an_operation_is_undone_once(db: TestDatabase) {
         totals(&undo(&db, &operation, &[]).expect_status(3)),
         [2, 1, 1, 0, 0]
     );
+
     // The row is parked anew: that is another park, which this undo does not touch.
     change(&db, &["park", &ids[1]]);
     let again = undo(&db, &operation, &[]).expect_status(6);
     assert_eq!(totals(&again), [2, 0, 2, 0, 0]);
+
     let parked: i64 = db
         .scalar("SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'")
         .await;
+
     assert_eq!(parked, 2);
 }
 
@@ -684,6 +731,7 @@ async fn many_promoted(db: &TestDatabase, count: usize) -> String {
            WHERE d.dead_letter_id = '{one}'"
     ))
     .await;
+
     let count = count.to_string();
     let words = ["replay", "--type", "Bulk.*", "--expect", &count];
     change(db, &[&words, &SURROUNDINGS[..]].concat())
@@ -704,6 +752,7 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
     assert_eq!(planned.json()["summary"]["ready"], 30);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 30);
+
     let undo = planned.json()["summary"]["operation_id"]
         .as_str()
         .unwrap()
@@ -722,12 +771,14 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
     )
     .run();
     assert_eq!(totals(&applied.expect_status(0)), [30, 30, 0, 0, 0]);
+
     let left: (i64, i64) = (
         db.scalar("SELECT count(*) FROM wh_outbox").await,
         db.scalar("SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NOT NULL")
             .await,
     );
     assert_eq!(left, (0, 0));
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -751,18 +802,22 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
     let undo = undo.as_str().unwrap();
     let resume = || program(&db, &["operation", "resume", undo, "--chunk", "10"]);
     let mut killed = 0;
+
     for wait in [150, 250, 350] {
         let running = resume().spawn();
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
         killed += i32::from(Running::wait(running).status == -9);
+
         let waiting: i64 = db.scalar("SELECT count(*) FROM wh_outbox").await;
         let recovered: i64 = db
             .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status IN (1, 3)")
             .await;
         assert_eq!(waiting, recovered, "each message is in one place");
     }
+
     assert!(killed > 0, "nothing was killed");
+
     resume().run();
     let shown = Whizbang::new(&db)
         .args(["operation", "show", undo, "-o", "json"])
@@ -770,6 +825,7 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
         .expect_status(0);
     assert_eq!(totals(&shown), [300, 300, 0, 0, 0]);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -790,6 +846,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
         ),
         (Row::inbox().parked(), &["unpark"]),
     ];
+
     for (row, verb) in steps {
         let id = db.insert(row).await.to_string();
         let before = db.checksum_wh_tables().await;
@@ -806,9 +863,11 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
         ];
         let plan = Whizbang::new(&db).args(plan).run().expect_status(0);
         screens.add(&plan);
+
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{verb:?}");
     }
+
     let id = db.insert(spent()).await.to_string();
     let operation = change(&db, &["park", &id]);
     undo(&db, &operation, &["--reset-attempts"]).expect_status(0);
@@ -822,9 +881,11 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     let other = db.insert(Row::outbox()).await.to_string();
     let untouched = db.checksum_wh_tables().await;
     change(&db, &["park", &one, "--actor", "ada"]);
+
     let before = db.checksum_wh_tables().await;
     let operation = change(&db, &["park", &other, "--actor", "ada"]);
     let after = db.checksum_wh_tables().await;
+
     // None of these changed anything that could be taken back.
     program(&db, &["park", &other, "--actor", "ada"])
         .run()
@@ -832,11 +893,13 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     program(&db, &["retry", &other, "--actor", "ada", "--dry-run"])
         .run()
         .expect_status(0);
+
     let nothing = program(&db, &["undo", "--actor", "bea"])
         .run()
         .expect_status(6);
     screens.add_text("stderr", &nothing.stderr);
     assert_eq!(db.checksum_wh_tables().await, after);
+
     let undone = program(&db, &["undo", "--actor", "ada"])
         .run()
         .expect_status(0);
@@ -844,6 +907,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
     screens.add_text("what is undone", first_line);
     assert_eq!(db.checksum_wh_tables().await, before);
+
     // Repeating the command does not approve undoing an older change.
     let second = program(&db, &["undo", "--actor", "ada"])
         .run()
@@ -856,10 +920,12 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
         .get(..36)
         .unwrap();
     assert_eq!(db.checksum_wh_tables().await, before);
+
     program(&db, &["undo", older, "--actor", "ada"])
         .run()
         .expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, untouched);
+
     program(&db, &["undo", "--actor", "ada"])
         .run()
         .expect_status(6);
@@ -870,6 +936,7 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     change(&db, &["park", &row]);
+
     let purge = program(&db, &["dlq", "purge", "--older-than", "90d"])
         .run()
         .expect_status(0);
@@ -878,6 +945,7 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
         .unwrap()
         .to_owned();
     assert_eq!(purge.undo_command(), ["dlq", "restore", &operation]);
+
     let before = db.checksum_wh_tables().await;
     let refused = program(&db, &["undo"]).run().expect_status(6);
     screens.add_text("stderr", &refused.stderr);
@@ -904,6 +972,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         "{}",
         refused.stderr
     );
+
     undo(&db, &Uuid::now_v7().to_string(), &[]).expect_status(6);
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = change(&db, &["dlq", "purge", "--older-than", "90d"]);
@@ -913,9 +982,11 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
         "{}",
         refused.stderr
     );
+
     let restore = change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
     screens.add_text("stderr", &refused.stderr);
+
     db.insert(DeadLetter::outbox()).await;
     let plan = [
         "dlq",
@@ -960,12 +1031,14 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     let stored = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(stored).at("-2h"))
         .await;
+
     let kept = db
         .insert(event().source(stored).reason(5))
         .await
         .to_string();
     let operation = change(&db, &[&["replay", &kept], &SURROUNDINGS[..]].concat());
     screens.add_text("an event that was there before", plan(&operation));
+
     undo(&db, &operation, &[]).expect_status(0);
     let events = "SELECT count(*) FROM wh_event_store";
     for (words, count) in [
@@ -990,6 +1063,7 @@ async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: T
         db.insert(Row::stored_event(stream, version + 1).id(last))
             .await;
         db.insert(Row::cursor(stream, later.then_some(last))).await;
+
         let letter = db
             .insert(DeadLetter::perspective().stream(stream).event(event))
             .await

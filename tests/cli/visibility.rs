@@ -33,6 +33,7 @@ fn row(output: &Output, check: &str) -> Value {
         .unwrap()
         .iter()
         .find(|row| row["check"] == check);
+
     found
         .unwrap_or_else(|| panic!("no {check} in {report}"))
         .clone()
@@ -44,6 +45,7 @@ fn sample<'o>(output: &'o Output, name: &str, label: &str) -> Option<&'o str> {
         .stdout
         .lines()
         .filter(|line| line.starts_with(&format!("{name}{{")));
+
     samples
         .find(|line| line.contains(label))?
         .rsplit(' ')
@@ -55,6 +57,7 @@ async fn hidden_rows_are_an_error() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
     db.execute(HIDE).await;
+
     let list = run(&db, "dlq list --fail-if-found").expect_status(9);
     assert!(list.stderr.contains("--partial-view"), "{list:?}");
     assert_eq!(
@@ -83,11 +86,13 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
         "{HIDE}; CREATE POLICY one ON wh_dead_letters USING (dead_letter_id = '{shown}')"
     ))
     .await;
+
     let list = "dlq list -o json";
     let profile = format!(
         "[profile.tenant]\nurl = '{}'\npartial_view = true",
         db.operator_url()
     );
+
     for declared in [
         whizbang(&db, list).args(["--partial-view"]),
         whizbang(&db, list).env("WHIZBANG_PARTIAL_VIEW", "1"),
@@ -99,6 +104,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
         assert_eq!(report["data"].as_array().unwrap().len(), 1);
         assert_eq!(report["summary"]["partial_view"], true);
     }
+
     run(&db, "check dead-letters -w 5").expect_status(3);
     run(&db, "check dead-letters -w 5 --partial-view").expect_status(3);
     run(&db, "check dead-letters -c 0 --partial-view").expect_status(2);
@@ -110,6 +116,7 @@ async fn a_partial_view_is_marked_and_changes_nothing() {
         run(&db, "report --partial-view -o json").json()["data"][0]["left_out"][0]["part"],
         "dead-letters"
     );
+
     let before = db.checksum_wh_tables().await;
     run(
         &db,
@@ -140,13 +147,16 @@ async fn a_standby_of_unknown_lag_is_never_ok() {
     db.insert(Row::gone_instance()).await;
     run(&db, "check dead-letters standby").expect_status(0);
     db.cluster().restart_as_standby();
+
     let check = run(&db, "check dead-letters instances -o json").expect_status(3);
     for name in ["standby", "dead-letters", "instances"] {
         assert_eq!(row(&check, name)["state"], "unknown", "{name}");
     }
+
     let doctor = run(&db, "doctor -o json");
     assert_eq!(row(&doctor, "standby")["status"], "warning");
     assert_eq!(row(&doctor, "instances")["status"], "note");
+
     let metrics = run(&db, "metrics").expect_status(0);
     assert_eq!(
         sample(&metrics, "whizbang_check_state", "\"standby\""),
@@ -170,6 +180,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
     run(&db, "invariant check").expect_status(1);
+
     let before = run(&db, "metrics").expect_status(0);
     assert_eq!(sample(&before, "whizbang_up", ""), Some("1"));
     assert_eq!(
@@ -184,6 +195,7 @@ async fn an_acknowledgement_survives_later_runs_and_reaches_the_metrics() {
         ),
         Some("0")
     );
+
     run(
         &db,
         "check --ack invariants --until +1h --reason known --yes",
@@ -231,6 +243,7 @@ async fn each_service_has_its_own_recovery_rules() {
     ] {
         db.insert(letter).await;
     }
+
     // Without this column, billing runs a version of the library whose recovery doesn't follow the
     // message.
     db.execute(&format!(
@@ -238,6 +251,7 @@ async fn each_service_has_its_own_recovery_rules() {
          ALTER TABLE {BILLING}.wh_outbox DROP recovered_from_dead_letter_id CASCADE"
     ))
     .await;
+
     let due = |scope: &str| {
         run(
             &db,
@@ -250,6 +264,7 @@ async fn each_service_has_its_own_recovery_rules() {
             .clone()
     };
     let together = due("--all-schemas");
+
     for service in [BILLING, SCHEMA] {
         let own: Vec<&Value> = together
             .as_array()

@@ -25,6 +25,7 @@ fn given_back(output: &Output) {
         output.stdout.contains("\u{1b}[?1049h"),
         "it was a screen: {output:?}"
     );
+
     for sequence in GIVEN_BACK {
         assert!(
             output.stdout.contains(sequence),
@@ -56,9 +57,11 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         .args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"])
         .spawn();
     tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+
     for _ in 0..3 {
         db.insert(Row::outbox()).await;
     }
+
     db.hang_up();
     let output = watch.wait().expect_status(0);
     let samples: Vec<Value> = output
@@ -73,6 +76,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         (&first["since"], &second["since"]),
         (&Value::Null, &first["at"])
     );
+
     let outbox = |sample: &Value, field: &str| sample["tables"][0][field].clone();
     assert_eq!(
         (outbox(first, "waiting"), outbox(first, "parked")),
@@ -82,6 +86,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         (outbox(second, "waiting"), outbox(first, "stored")),
         (json!(4), Value::Null)
     );
+
     // Server statistics lag, so they may include rows from before the first sample.
     assert!(outbox(second, "stored").as_i64().unwrap() >= 3, "{second}");
     assert_eq!(outbox(second, "taken"), json!(0));
@@ -93,6 +98,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
         (&first["blocked_streams"], &first["stalled_streams"]),
         (&json!(1), &json!(1))
     );
+
     let worst = &first["worst_streams"][0];
     assert_eq!(
         (&worst["stream_id"], &worst["stalled"]),
@@ -111,6 +117,7 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
     assert_eq!(refused.stdout, "");
     screens.add(&refused);
+
     for args in [
         &["-o", "json"][..],
         &["-o", "ndjson", "--every", "1ms"],
@@ -122,6 +129,7 @@ async fn without_a_terminal_watch_can_only_print_samples() {
             .run()
             .expect_status(2);
     }
+
     let dumb = Whizbang::new(&db)
         .args(["watch", "--samples", "1", "-o", "csv"])
         .run()
@@ -143,6 +151,7 @@ pub fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
     terminal.send(answer);
     terminal.expect("Press Enter");
     terminal.send("\r");
+
     terminal.expect("\u{1b}[?1049h");
 }
 
@@ -154,18 +163,21 @@ fn select(terminal: &mut Terminal, text: &str) {
             .find(|line| line.starts_with('>'))
             .map(str::to_owned)
     };
+
     terminal.send(&format!("/\u{15}{text}\r"));
     terminal.wait_for(text, |screen| {
         screen.contains("Esc clear") && screen.matches(text).count() > 0
     });
     terminal.send("g");
     terminal.wait_for("a selection", |screen| selected(screen).is_some());
+
     if !selected(&terminal.wait_for("", |_| true))
         .unwrap()
         .contains(text)
     {
         terminal.send("j");
     }
+
     terminal.wait_for(text, |screen| {
         selected(screen).is_some_and(|line| line.contains(text))
     });
@@ -194,6 +206,7 @@ async fn browsing_changes_and_records_nothing() {
     terminal.send("\r");
     terminal.expect_screen("blocked  ");
     terminal.send("hq");
+
     let output = terminal.finish().expect_status(0);
     given_back(&output);
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -211,6 +224,7 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
     let mut terminal = with_reason(&db, &["--actor", "ada"]);
     terminal.expect_screen(": parked");
+
     // The `y` is typed before the question, so it doesn't answer it.
     terminal.send("j d\r");
     terminal.expect("$ whizbang promote");
@@ -227,12 +241,15 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     terminal.expect_screen("promote: 1 promoted");
     terminal.expect_screen("no longer listed");
     assert_eq!(db.scalar::<i64>(parked).await, 0);
+
     let recorded =
         "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
     assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
+
     decide(&mut terminal, "u", "y");
     terminal.expect_screen("undo: 1 undone");
     assert_eq!(db.scalar::<i64>(parked).await, 1);
+
     terminal.send("q");
     let output = terminal.finish().expect_status(0);
     let (_, log) = output.stdout.rsplit_once(GIVEN_BACK[0]).unwrap();
@@ -250,6 +267,7 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         .command(&["--profile", "demo", "watch", "--every", "1s"])
         .env("WHIZBANG_REASON", "INC-1");
     let mut terminal = watch.spawn_on_terminal_of(60, 120);
+
     let decisions = [
         ("PayOutSellers: at most once", "d", "promote: 1 promoted"),
         ("StockReserved: parked", "d", "promote: 1 promoted"),
@@ -272,6 +290,7 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ),
         ("messages have waited", "a", "acknowledge oldest: 1 done"),
     ];
+
     for (row, key, result) in decisions {
         terminal.wait_for(row, |screen| {
             screen.contains(row) && !screen.contains("loading")
@@ -279,13 +298,16 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         select(&mut terminal, row);
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);
+
         // This includes the replay, because it would skip what is left of its row.
         if !result.starts_with("reconcile") {
             terminal.expect_screen("no longer listed");
         }
+
         terminal.send("/\u{15}\rg");
         terminal.wait_for("no filter", |screen| !screen.contains("Esc clear"));
     }
+
     terminal.expect_screen("Nothing needs attention");
     terminal.send("q");
     assert!(
@@ -306,6 +328,7 @@ async fn the_screen_follows_what_happens() {
     terminal.expect_screen("Backlog 1");
     terminal.expect_screen("New dead letters 0/min");
     terminal.send("q");
+
     terminal.finish().expect_status(0);
 }
 
@@ -316,9 +339,11 @@ async fn the_terminal_is_restored_on_every_exit() {
     terminal.expect_screen("waiting");
     terminal.send("\u{3}");
     given_back(&terminal.finish().expect_status(130));
+
     let terminal = live(&db);
     terminal.expect_screen("waiting");
     terminal.signal(Signal::SIGTERM);
+
     let output = terminal.finish().expect_status(130);
     given_back(&output);
     let told = output.stdout.find("interrupted").unwrap();
@@ -336,12 +361,14 @@ async fn a_small_terminal_shows_the_selection() {
     terminal.expect_screen(": parked");
     terminal.send("j");
     terminal.resize(8, 60);
+
     terminal.wait_for("the selected row", |screen| {
         screen
             .lines()
             .any(|line| line.starts_with('>') && line.contains(": parked"))
             && screen.contains("q quit")
     });
+
     terminal.send("q");
     given_back(&terminal.finish().expect_status(0));
 }
@@ -352,11 +379,13 @@ async fn keys_work_while_the_database_is_slow() {
     blocked(&db).await;
     let mut terminal = with_reason(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
     terminal.expect_screen(": parked");
+
     let mut other = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK TABLE wh_outbox")
         .execute(&mut other)
         .await
         .unwrap();
+
     let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND \
                    wait_event_type = 'Lock')";
     db.until(&format!("SELECT {waiting}")).await;
@@ -364,6 +393,7 @@ async fn keys_work_while_the_database_is_slow() {
     terminal.expect_screen("mark a row");
     terminal.send(" q");
     given_back(&terminal.finish().expect_status(0));
+
     db.until(&format!("SELECT NOT {waiting}")).await;
 }
 

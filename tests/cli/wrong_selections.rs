@@ -13,6 +13,7 @@ use crate::support::row::Row;
 async fn a_time_that_a_clock_change_skips_is_refused() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
+
     // It is about noon in this zone, and its clocks went forward today at 02:00.
     let now = Utc::now();
     let offset = i64::from(now.hour()) - 12;
@@ -60,6 +61,7 @@ async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
         severity = "warning"
         saga = "order"
     "#;
+
     let args = ["reconcile", "order", "--limit", "2", "-o", "json"];
     let output = Whizbang::new(&db)
         .config(config)
@@ -115,6 +117,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
                 "cron",
                 "--yes",
             ];
+
             Whizbang::new(&db)
                 .args(command)
                 .args(filter)
@@ -122,6 +125,7 @@ async fn an_empty_error_text_is_refused_beside_another_filter() {
                 .expect_status(2);
         }
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
@@ -144,6 +148,7 @@ async fn a_type_pattern_matches_the_last_part_of_a_name() {
         ("Shop.*Granted", 2),
         ("Contracts*", 0),
     ];
+
     for (pattern, count) in patterns {
         for list in ["dlq", "poison"] {
             let listed = Whizbang::new(&db)

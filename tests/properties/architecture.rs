@@ -117,6 +117,7 @@ fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
             found.push(path);
         }
     }
+
     found.sort();
     found
 }
@@ -135,6 +136,7 @@ fn sources() -> Vec<Source> {
                 .lines()
                 .filter(|line| !line.trim_start().starts_with("//"))
                 .collect();
+
             Source {
                 name,
                 code: code.join("\n"),
@@ -187,6 +189,7 @@ fn dependencies_point_one_way() {
             );
             continue;
         };
+
         // A unit test may use modules that the code under test must not use.
         let is_test = source.name.ends_with("/tests");
         let tests = if is_test {
@@ -197,11 +200,13 @@ fn dependencies_point_one_way() {
                 .find("#[cfg(test)]")
                 .unwrap_or(source.code.len())
         };
+
         for named in named_modules(&source.code[..tests]) {
             if named != module && named != "error" && !allowed.contains(&named) {
                 wrong.push(format!("{} knows {named}", source.name));
             }
         }
+
         let knows_settings = named_modules(&source.code).contains("settings");
         if module == "store"
             && knows_settings
@@ -212,6 +217,7 @@ fn dependencies_point_one_way() {
             wrong.push(format!("{} knows settings", source.name));
         }
     }
+
     assert_eq!(wrong, Vec::<String>::new());
 }
 
@@ -239,12 +245,14 @@ fn the_layers_of_the_store_use_only_those_below_them() {
             assert_eq!(source.name, "store", "it is in no layer");
             continue;
         };
+
         for above in &STORE_LAYERS[layer + 1..] {
             if source.code.contains(&format!("store::{above}")) {
                 wrong.push(format!("{} knows store/{above}", source.name));
             }
         }
     }
+
     assert_eq!(wrong, Vec::<String>::new());
 }
 
@@ -284,6 +292,7 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
             !text.contains("whizbang_operator"),
             "{name} goes by records of ours"
         );
+
         for query in Query::all()
             .iter()
             .filter(|query| query.parts.contains(&text.as_str()))
@@ -294,12 +303,14 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
                 query.name
             );
         }
+
         if locks_some {
             locks.push(name);
         } else if changes {
             found.push(name);
         }
     }
+
     assert_eq!(
         found, CHANGES,
         "what changes a row of the service goes through these: store/service/writes/rows.rs"
@@ -337,6 +348,7 @@ fn work_tables_are_read_only_through_their_shapes() {
         "wh_inbox_state",
         "wh_perspective_events",
     ];
+
     let naming: Vec<String> = statements()
         .into_iter()
         .filter(|(_, text)| {
@@ -386,6 +398,7 @@ fn statements() -> Vec<(String, String)> {
             fs::read_to_string(&file).unwrap(),
         )
     };
+
     let mut statements: Vec<(String, String)> =
         files(&folder, "sql").into_iter().map(named).collect();
     let in_files: BTreeSet<String> = statements.iter().map(|(_, text)| text.clone()).collect();
@@ -396,18 +409,21 @@ fn statements() -> Vec<(String, String)> {
             .rsplit_once("::")
             .unwrap();
         let name = format!("{}::{constant}", module.replace("::", "/"));
+
         let in_place: BTreeSet<&str> = query
             .parts
             .iter()
             .copied()
             .filter(|part| !in_files.contains(*part))
             .collect();
+
         statements.extend(
             in_place
                 .into_iter()
                 .map(|part| (name.clone(), part.to_owned())),
         );
     }
+
     statements.sort();
     statements
 }
@@ -428,6 +444,7 @@ fn changed_tables(sql: &str) -> Vec<&str> {
                 _ => None,
             });
     let changed = changed.map(|table| table.trim_start_matches("public."));
+
     changed
         .filter(|table| table.starts_with("wh_") || *table == "{table}")
         .collect()
@@ -440,6 +457,7 @@ fn locks_rows(sql: &str) -> bool {
     let locks = ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"]
         .iter()
         .any(|lock| code.contains(lock));
+
     locks
         && (code.contains("{table}")
             || tables_of(&code)
@@ -458,6 +476,7 @@ fn calls_a_change(sql: &str) -> bool {
         "store_inbox_messages(",
         "store_outbox_messages(",
     ];
+
     let mut code = sql.lines().filter(|line| !line.starts_with("--"));
     code.any(|line| functions.iter().any(|function| line.contains(function)))
 }
@@ -473,6 +492,7 @@ fn only_the_terminal_layer_prints() {
         "io::stderr()",
         "process::exit",
     ];
+
     for source in sources() {
         for word in words {
             // The package manager's output is redirected to standard error.
@@ -496,6 +516,7 @@ fn sql_is_written_only_in_declarations() {
         "commands/doctor/",
         "domain/index_advice",
     ];
+
     let starts = [
         "\"SELECT ",
         "\"INSERT ",
@@ -507,6 +528,7 @@ fn sql_is_written_only_in_declarations() {
         "\"DROP ",
         "\"GRANT ",
     ];
+
     for source in sources() {
         let tests = source
             .code
@@ -525,6 +547,7 @@ fn sql_is_written_only_in_declarations() {
             "{} declares queries",
             source.name
         );
+
         let defines_shapes = source.name == "store/service/shapes";
         if source.module() == "demo"
             || defines_shapes
@@ -532,9 +555,11 @@ fn sql_is_written_only_in_declarations() {
         {
             continue;
         }
+
         for start in starts {
             assert!(!code.contains(start), "{} has SQL: {start}", source.name);
         }
+
         let runs = ["sqlx::query", "raw_sql("]
             .iter()
             .any(|word| code.contains(word));
@@ -555,11 +580,13 @@ fn every_sql_file_is_used_and_says_what_it_is_for() {
         .iter()
         .map(|path| fs::read_to_string(path).unwrap())
         .collect();
+
     for (path, text) in files(&sql, "sql").iter().zip(&texts) {
         let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
         if !code.contains(&format!("\"{name}\"")) {
             wrong.push(format!("{name} is not included anywhere"));
         }
+
         let comments = text
             .lines()
             .take_while(|line| line.starts_with("--"))
@@ -568,6 +595,7 @@ fn every_sql_file_is_used_and_says_what_it_is_for() {
             wrong.push(format!("{name} does not say what it is for"));
         }
     }
+
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -609,6 +637,7 @@ fn tables_of(sql: &str) -> BTreeSet<String> {
         .iter()
         .flat_map(|line| line.split_whitespace())
         .collect();
+
     words
         .windows(2)
         .filter(|pair| {

@@ -154,6 +154,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
             overrides,
             dry_run,
         });
+
     let verb = prop::sample::select(Verb::ALL.to_vec());
     let selection = (
         verb,
@@ -167,6 +168,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
             chunk,
             killed_after,
         });
+
     let table = prop::sample::select(WorkTable::ALL.to_vec());
     let fate = prop::sample::select(vec![Fate::Done, Fate::Failed, Fate::Failed, Fate::Kept]);
     let worker = (table, fate).prop_map(|(table, fate)| Step::Worker { table, fate });
@@ -194,6 +196,7 @@ impl Model {
                 &steps[..=number]
             );
         }
+
         assert!(
             self.runs <= 1,
             "the occurrence ran {} times after {:#?}",
@@ -222,6 +225,7 @@ pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
     } else {
         "false"
     };
+
     db.scalar(&format!(
         "SELECT (SELECT count(*) FROM orders_svc.wh_outbox WHERE message_id = '{message}')
          + (SELECT count(*) FROM orders_svc.wh_inbox WHERE message_id = '{message}')
@@ -245,6 +249,7 @@ async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDataba
         table: WorkTable::Outbox,
         fate,
     };
+
     for verb in [Verb::HoldUntilDeploy, Verb::Unhold, Verb::RetryByService] {
         let operator = |verb| Step::Operator {
             verb,
@@ -252,12 +257,14 @@ async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDataba
             overrides: true,
             dry_run: false,
         };
+
         let decided = [
             worker(Fate::Failed),
             operator(Verb::Promote),
             operator(verb),
             Step::Deploy,
         ];
+
         let again = [
             Step::Recovery,
             worker(Fate::Done),
@@ -280,6 +287,7 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
         runs: 0,
     };
     let streams: [Uuid; STREAMS] = std::array::from_fn(|_| Uuid::now_v7());
+
     for number in 0..MESSAGES {
         let table = WorkTable::ALL[number % WorkTable::ALL.len()];
         let stream = streams[number % STREAMS];
@@ -289,6 +297,7 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 i32::try_from(number).unwrap() + 1,
             ))
             .await;
+
         let row = table
             .row()
             .id(event)
@@ -296,11 +305,14 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
             .stream(stream)
             .attempts(8)
             .failures(8);
+
         model.messages.push(db.insert(row).await);
     }
+
     let schedule = db.insert(Row::schedule(1)).await;
     let occurrence = Row::outbox().occurrence_of(schedule, 1);
     model.messages.push(db.insert(occurrence).await);
+
     for (number, step) in steps.iter().enumerate() {
         match step {
             Step::Operator {
@@ -328,6 +340,7 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 let claimed = worker.round(*table, |_| turn.clone()).await;
                 let occurrence = model.messages[OCCURRENCE];
                 model.runs += claimed.iter().filter(|id| **id == occurrence).count();
+
                 if turn == Turn::Done {
                     let gone: BTreeSet<Uuid> = claimed.into_iter().collect();
                     model.done.extend(gone);
@@ -345,12 +358,15 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
                 .await;
             }
         }
+
         model.check(db, &steps, number).await;
     }
+
     Whizbang::new(db)
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     // Remove this worker, so that the worker of the next run is the only one and can claim every
     // row.
     worker.vanish().await;
@@ -379,12 +395,14 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
     if dry_run {
         program = program.args(["--dry-run"]);
     }
+
     let output = program.run();
     let unchanged = db.checksum_wh_tables().await == tables;
     let context = format!(
         "{verb:?} {message}: exit {} {}{}",
         output.status, output.stdout, output.stderr
     );
+
     match (output.status, dry_run) {
         (0, true) => assert!(
             unchanged && records().await == recorded,
@@ -405,6 +423,7 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
         }
         _ => panic!("unexpected exit: {context}"),
     }
+
     let unsettled: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL")
         .await;
@@ -433,10 +452,12 @@ async fn select(
     let program = Whizbang::new(db).args(words).args(selection).args(flags);
     let tables = db.checksum_wh_tables().await;
     let running = program.spawn();
+
     if let Some(wait) = killed_after {
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
     }
+
     let output = running.wait();
     // The server takes a while to notice that the client is gone.
     db.until(
@@ -444,6 +465,7 @@ async fn select(
          WHERE datname = current_database() AND application_name LIKE 'whizbang%'",
     )
     .await;
+
     let context = format!(
         "{verb:?} {stream}: exit {} {}{}",
         output.status, output.stdout, output.stderr
@@ -452,12 +474,14 @@ async fn select(
         matches!(output.status, 0 | 3 | 6 | -9),
         "unexpected exit: {context}"
     );
+
     if output.status == 6 {
         assert!(
             db.checksum_wh_tables().await == tables,
             "a refusal changed a table: {context}"
         );
     }
+
     let open = "SELECT operation_id::text FROM whizbang_operator.operations \
                 WHERE settled_at IS NULL LIMIT 1";
     if let Some(operation) = db
@@ -468,6 +492,7 @@ async fn select(
             killed_after.is_some(),
             "an operation is not settled: {context}"
         );
+
         Whizbang::new(db)
             .args(["operation", "resume", &operation, "--yes"])
             .run();

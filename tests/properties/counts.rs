@@ -96,9 +96,11 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             .reason(reason)
             .column("recovery_attempts", recoveries);
         let letter = letter.at(any(&mut runner, select(vec!["-1h", "-3days"])));
+
         db.insert(letter.column("recovered_at", (status == 3).then_some("now")))
             .await;
     }
+
     let count = |status| {
         run(
             &db,
@@ -107,12 +109,14 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         )["page"]["count"]
             .clone()
     };
+
     let overview = &run(&db, &["overview"], &[])["data"][0];
     let need = overview["needs"]
         .as_array()
         .unwrap()
         .iter()
         .find(|need| need["check"] == "dead-letters");
+
     for (line, status) in [
         (need.unwrap(), "needs-decision"),
         (&overview["on_hold"][0], "held-by-operator"),
@@ -123,6 +127,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             count(status).to_string()
         );
     }
+
     let flags = [
         "--table outbox",
         "--table inbox",
@@ -135,6 +140,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--error-matches (full|no)$",
         "--verdict retry",
     ];
+
     let one = [
         "--attempts >=0",
         "--attempts >3",
@@ -142,6 +148,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         "--older-than 1day",
         "--newer-than 1day",
     ];
+
     let mut seen = 0;
     for _ in 0..FILTERS {
         let filter = some(&mut runner, &flags, &one);
@@ -164,6 +171,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             ]
             .contains(&next),
         };
+
         let all = listed.len() as u64;
         let left = listed.iter().filter(left).count() as u64;
         for count in [
@@ -179,6 +187,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             );
             assert_eq!(counted, (all, Some(all), left), "{count:?} {filter:?}");
         }
+
         let change = [
             "dlq",
             "give-up",
@@ -189,6 +198,7 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             "--expect",
             &all.to_string(),
         ];
+
         let is_given_up = |row: &Value| {
             row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed"
         };
@@ -201,8 +211,10 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
             open,
             "{filter:?}"
         );
+
         seen += all;
     }
+
     assert!(seen > 0);
 }
 
@@ -220,9 +232,11 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
             .scheduled_in("1h")
             .attempts(tries)
             .failures(tries);
+
         db.insert(row.at(any(&mut runner, select(vec!["-1h", "-3days"]))))
             .await;
     }
+
     let flags = [
         "--table outbox",
         "--table inbox",
@@ -233,12 +247,14 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
         "--older-than 1day",
         "--verdict retry",
     ];
+
     let one = [
         "--min-attempts 0",
         "--min-attempts 10",
         "--attempts <=3",
         "--never-attempted",
     ];
+
     let mut seen = 0;
     for _ in 0..FILTERS {
         let filter = some(&mut runner, &flags, &one);
@@ -250,13 +266,16 @@ async fn work_rows_are_counted_alike(db: TestDatabase) {
             (all, &all.into()),
             "{filter:?}"
         );
+
         let change = ["park", "--all", "--dry-run", "--reason", "r"];
         assert_eq!(
             run(&db, &change, &filter)["summary"]["matched"],
             all,
             "{filter:?}"
         );
+
         seen += all;
     }
+
     assert!(seen > 0);
 }

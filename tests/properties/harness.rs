@@ -14,6 +14,7 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
         for _ in 0..6 {
             db.insert(table.row().attempts(9).failures(9)).await;
         }
+
         let mut turn = 0;
         for _ in 0..3 {
             worker
@@ -26,8 +27,10 @@ async fn a_worker_loses_no_message(db: TestDatabase) {
                     }
                 })
                 .await;
+
             worker.recover_due(2).await;
         }
+
         let done = turn / 3;
         let waiting: i64 = db
             .scalar(&format!("SELECT count(*) FROM {}", table.name()))

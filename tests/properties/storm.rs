@@ -93,9 +93,11 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     })
     .await;
     let mut reports = Vec::new();
+
     for operator in operators {
         reports.extend(operator.await.unwrap());
     }
+
     until_nobody_is_left(&db).await;
 
     for message in messages {
@@ -107,6 +109,7 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
             history(&db, message).await
         );
     }
+
     the_record_is_what_happened(&db, &reports).await;
 }
 
@@ -146,6 +149,7 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
             .await;
         messages.push(event);
     }
+
     messages
 }
 
@@ -154,6 +158,7 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
 async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> BTreeSet<Uuid> {
     let mut dice = Dice::new();
     let mut worker = Worker::start(db).await;
+
     // The lease is short, so that unfinished rows can soon be claimed again.
     worker.lease = Duration::from_millis(200);
     let mut done = BTreeSet::new();
@@ -171,6 +176,7 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
                     .await;
                 continue;
             }
+
             match dice.below(5) {
                 0 => {
                     let finished = worker.complete(table, id).await;
@@ -184,11 +190,14 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
                 _ => {}
             }
         }
+
         if dice.below(8) == 0 {
             worker.recover_due(1).await;
         }
+
         tokio::time::sleep(Duration::from_millis(dice.below(30))).await;
     }
+
     done
 }
 
@@ -217,17 +226,20 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
         if dice.below(4) > 0 {
             program = program.args(flags);
         }
+
         let running = program.spawn();
         let killed = dice.below(3) == 0;
         if killed {
             std::thread::sleep(Duration::from_millis(dice.below(120)));
             running.signal(Signal::SIGKILL);
         }
+
         let output = running.wait();
         if killed && output.status == -9 {
             continue;
         }
         assert!(matches!(output.status, 0 | 3 | 6), "{words:?}: {output:#?}");
+
         if !output.stdout.is_empty() {
             let summary = output.json()["summary"].clone();
             let operation = summary["operation_id"].as_str().unwrap().parse().unwrap();
@@ -237,6 +249,7 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
             reports.push((operation, count("done") + count("pending")));
         }
     }
+
     reports
 }
 
@@ -250,6 +263,7 @@ async fn until_nobody_is_left(db: &TestDatabase) {
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+
     panic!("a session of a killed run stays");
 }
 
@@ -258,6 +272,7 @@ async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     for (operation, done) in reports {
         let recorded: Option<i64> = db
             .scalar(&format!(
@@ -267,6 +282,7 @@ async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
             .await;
         assert_eq!(recorded, Some(*done), "{operation}");
     }
+
     for (claim, wrong) in [
         (
             "an operation that is still open",

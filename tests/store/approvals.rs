@@ -24,6 +24,7 @@ pub fn store(url: &str) -> Store {
         .unwrap()
         .target;
     let limit = Duration::from_secs(20);
+
     Store::new(
         target,
         Limits {
@@ -43,6 +44,7 @@ fn request() -> Request {
         within: None,
         environment: None,
     };
+
     Request {
         operation_id: Uuid::now_v7(),
         action: Action::Note,
@@ -79,6 +81,7 @@ async fn two() -> (TestDatabase, Store, Store) {
     let db = TestDatabase::new(Era::C).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)")
         .await;
+
     let (role, url) = db.create_role().await;
     db.execute(&format!("ALTER ROLE {role} SUPERUSER")).await;
     let first = store(&db.url());
@@ -92,6 +95,7 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
     let request = request();
     let plan = first.propose(&request).await.unwrap();
     assert_eq!((plan.members, plan.awaits), (1, true));
+
     let refused = first.perform(&request, &by(), done).await.unwrap_err();
     assert_eq!(
         refused.status(),
@@ -99,10 +103,12 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
         "{}",
         refused.with_causes()
     );
+
     second
         .decide(&request, &by(), &plan.digest, Decision::Approved)
         .await
         .unwrap();
+
     let tally = first.perform(&request, &by(), done).await.unwrap();
     assert_eq!((tally.done, tally.pending), (1, 0));
     assert_eq!(
@@ -113,6 +119,7 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
             .status(),
         ExitStatus::Conflict
     );
+
     let items = "SELECT string_agg(named || ' ' || result, ',') FROM whizbang_operator.items";
     assert_eq!(db.scalar::<String>(items).await, "order 7 done");
 }
@@ -128,6 +135,7 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
         begin(&mut first).await.unwrap_err().status(),
         ExitStatus::Declined
     );
+
     second
         .decide(&request, &by(), &plan.digest, Decision::Approved)
         .await
@@ -137,6 +145,7 @@ async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
         begin(&mut first).await.unwrap_err().status(),
         ExitStatus::Declined
     );
+
     // Doing it again needs a new approval.
     second
         .decide(&request, &by(), &plan.digest, Decision::Approved)
@@ -154,14 +163,17 @@ async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
     for needed in [true, false] {
         let request = request();
         assert_eq!(first.propose(&request).await.unwrap().awaits, needed);
+
         if needed {
             first.break_glass(&request, &by()).await.unwrap();
         }
+
         first
             .use_approval(&request, &by(), async |_| Ok(()))
             .await
             .unwrap();
         assert_eq!(first.perform(&request, &by(), done).await.unwrap().done, 1);
+
         db.execute("DELETE FROM whizbang_operator.policy").await;
     }
 }

@@ -21,6 +21,7 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
            VALUES ('00000000-0000-4000-8000-000000000001', 'replay', 's', 'running', 'a', 'a', 'a', 'r', 'v', 'C')"#,
     )
     .await;
+
     db.execute(
         r#"INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, dead_letter_id,
                stream_id, result, code, message, before, after, chunk)
@@ -34,6 +35,7 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
                 unnest(ARRAY[NULL, 0, -7]) AS chunk"#,
     )
     .await;
+
     // The digest as migration 2 defines it. Records written then must still verify after later
     // migrations.
     let alike: i64 = db
@@ -49,6 +51,7 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
                    FROM chunk.number)",
         )
         .await;
+
     assert_eq!(alike, 3);
 }
 
@@ -71,6 +74,7 @@ async fn active_sessions_are_distinguished_from_idle_ones() {
             .unwrap()
     };
     assert!(!others_work(day).await, "nobody but us is there");
+
     let mut other = PgConnection::connect(&server.url("template1"))
         .await
         .unwrap();

@@ -35,6 +35,7 @@ fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
             found.push(path);
         }
     }
+
     found.sort();
     found
 }
@@ -63,6 +64,7 @@ fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
     }
+
     let code: Vec<&str> = text
         .lines()
         .filter_map(|line| line.split("-- ").next())
@@ -72,6 +74,7 @@ fn single_statements(text: &str) -> Vec<String> {
     let statements = statements
         .split(';')
         .filter(|statement| !statement.trim().is_empty());
+
     statements.map(str::to_owned).collect()
 }
 
@@ -92,6 +95,7 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
              UNION SELECT nspname::text FROM pg_namespace) AS names"
         ))
         .await;
+
     names.into_iter().collect()
 }
 
@@ -124,6 +128,7 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
         )))
         .await
         .unwrap();
+
     let mut prepared = BTreeSet::new();
     let mut wrong = Vec::new();
     for (query, table) in queries_on_tables() {
@@ -135,24 +140,28 @@ async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'stat
         {
             continue;
         }
+
         prepared.insert((query.name, table));
         let forms = BTreeSet::from([
             query.sql_for(&schema, table),
             query.bounded_sql_for(&schema, table),
             query.sql_for(&unmigrated, table),
         ]);
+
         for sql in forms.iter().flat_map(|sql| single_statements(sql)) {
             if let Err(error) = connection.prepare(AssertSqlSafe(sql).into_sql_str()).await {
                 wrong.push(format!("{} {table:?}: {error}", query.name));
             }
         }
     }
+
     assert!(
         wrong.is_empty(),
         "on era {}:\n{}",
         db.era().letter(),
         wrong.join("\n")
     );
+
     prepared
 }
 
@@ -170,8 +179,10 @@ async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
             ))
             .await;
         }
+
         prepared.extend(prepare_all(&db).await);
     }
+
     let declared = queries_on_tables()
         .into_iter()
         .map(|(query, table)| (query.name, table));
@@ -199,6 +210,7 @@ fn every_module_that_declares_queries_is_reached() {
                 .replace('/', "::")
         )
     };
+
     let declaring: BTreeSet<String> = files(&root, "rs")
         .into_iter()
         .filter(declares)
@@ -232,6 +244,7 @@ fn locking_statements_name_the_real_tables() {
     };
     let locking: Vec<Query> = Query::all().into_iter().filter(locks).collect();
     assert!(locking.len() > 5 && names_a_shape("SELECT FROM inbox_rows AS w FOR UPDATE"));
+
     for query in locking {
         assert!(!names_a_shape(&query.text()), "{}", query.name);
     }
@@ -255,6 +268,7 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
         (Row::inbox(), &["wh_inbox", "wh_inbox_state"]),
         (Row::perspective_event(), &["wh_perspective_events"]),
     ];
+
     for (row, tables) in rows {
         let id = db.insert(row).await;
         let tables: Vec<&str> = tables
@@ -270,12 +284,14 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
         let lock = lock.sql_for(&probed(&db).await, Some(tables[0]));
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
+
         let locked: Vec<Uuid> = sqlx::query_scalar(AssertSqlSafe(lock.as_str()))
             .bind(vec![id])
             .fetch_all(&mut holder)
             .await
             .unwrap();
         assert_eq!(locked, [id]);
+
         for table in tables {
             let other = format!("SELECT FROM {table} FOR UPDATE NOWAIT");
             let refused = sqlx::query(AssertSqlSafe(other.as_str()))
@@ -313,6 +329,7 @@ fn catalog(era: Era) -> Value {
                 .unwrap()
                 .starts_with(&prefix)
         });
+
     serde_json::from_str(&fs::read_to_string(file.unwrap()).unwrap()).unwrap()
 }
 
@@ -324,11 +341,13 @@ fn catalog_tables(era: Era) -> Vec<(String, Value)> {
         } else {
             SCHEMA
         };
+
         (
             format!("{schema}.{}", table["table"].as_str().unwrap()),
             table.clone(),
         )
     };
+
     let tables: Vec<_> = catalog(era)["tables"]
         .as_array()
         .unwrap()
@@ -346,6 +365,7 @@ async fn columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column>
          FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0
            AND NOT a.attisdropped",
     );
+
     found
         .bind(table)
         .fetch_all(connection)
@@ -361,6 +381,7 @@ fn catalog_columns(table: &Value) -> BTreeSet<Column> {
         r#type: column["type"].as_str().unwrap().to_owned(),
         nullable: column["nullable"].as_bool().unwrap(),
     };
+
     table["columns"]
         .as_array()
         .unwrap()
@@ -390,6 +411,7 @@ async fn era_e_has_only_columns_of_e_plus() {
             .map(|column| (column.name, column.r#type))
             .collect()
     };
+
     for (name, table) in catalog_tables(Era::E) {
         let found = typed(columns(&mut connection, &name).await);
         assert!(
@@ -425,6 +447,7 @@ fn words(code: &str) -> impl Iterator<Item = String> {
             .any(|mark| line.trim_start().starts_with(mark))
     };
     let lines = code.lines().filter(move |line| !is_comment(line));
+
     lines
         .flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_'))
         .map(str::to_owned)
@@ -438,11 +461,13 @@ async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
              WHERE pronamespace IN ('{SCHEMA}'::regnamespace, 'public'::regnamespace)"
         ))
         .await;
+
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
     let mut open = Vec::new();
     for file in [files(&root, "sql"), files(&root, "rs")].concat() {
         open.extend(words(&fs::read_to_string(file).unwrap()));
     }
+
     let mut reached = BTreeSet::new();
     while let Some(word) = open.pop() {
         let body = bodies[&word].as_str().unwrap_or_default();
@@ -450,17 +475,20 @@ async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
             open.extend(words(body));
         }
     }
+
     reached
 }
 
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
     let reached = reached_from_the_store(&db).await;
     let mut connection = db.connect().await;
+
     // The catalogs write row types with their schema.
     connection
         .execute("SET search_path = pg_catalog")
         .await
         .unwrap();
+
     let catalog = catalog(db.era());
     let mut compared = 0;
     for (schema, functions) in catalog["functions"].as_object().unwrap() {
@@ -471,6 +499,7 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
             if !reached.contains(&name) {
                 continue;
             }
+
             compared += 1;
             let found: Vec<(String, String)> = sqlx::query_as(
                 "SELECT pg_get_function_arguments(p.oid), pg_get_function_result(p.oid)
@@ -489,5 +518,6 @@ async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
             );
         }
     }
+
     assert!(compared >= 3, "{compared}");
 }

@@ -37,8 +37,10 @@ async fn rows_go_in_and_databases_are_apart(db: TestDatabase) {
             ))
             .await;
         assert_eq!(found, 1);
+
         db.insert(table.dead_letter().stream(id)).await;
     }
+
     let other = TestDatabase::new(db.era()).await;
     assert_eq!(
         other.scalar::<i64>("SELECT count(*) FROM wh_outbox").await,
@@ -59,6 +61,7 @@ async fn every_kind_of_row_goes_in(db: TestDatabase) {
         .column("published_at", "-infinity")
         .insert(&mut connection)
         .await;
+
     for row in [
         Row::gone_instance(),
         Row::active_stream(stream, Some(instance)),
@@ -70,6 +73,7 @@ async fn every_kind_of_row_goes_in(db: TestDatabase) {
     ] {
         row.insert(&mut connection).await;
     }
+
     let state: (bool, bool) = sqlx::query_as(
         "SELECT scheduled_for = 'infinity', lease_expiry < now() FROM wh_outbox \
          WHERE instance_id = $1",
@@ -84,6 +88,7 @@ async fn every_kind_of_row_goes_in(db: TestDatabase) {
 async fn a_change_shows_in_the_checksums(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     assert_eq!(before, db.checksum_wh_tables().await);
+
     db.insert(DeadLetter::outbox()).await;
     let after = db.checksum_wh_tables().await;
     let changed: Vec<_> = before
@@ -110,6 +115,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
             db.insert(Row::stored_event(Uuid::now_v7(), 1).id(db.scalar(event).await))
                 .await;
         }
+
         let ran = worker
             .round(table, |id| {
                 if id == good {
@@ -123,9 +129,11 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
             ran.len() == 2 && ran.contains(&good) && ran.contains(&bad),
             "{table:?}: {ran:?}"
         );
+
         // The failure is scheduled for later.
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         assert!(!worker.complete(table, bad).await);
+
         // From era E on an outbox message comes back with its schedule; by then it has passed.
         db.execute("UPDATE wh_outbox SET scheduled_for = now()")
             .await;
@@ -133,6 +141,7 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
             .dead_letter(table, bad, Some("given up"))
             .await
             .unwrap();
+
         let due = worker.recover_due(10).await;
         assert!(matches!(due[..], [(_, true)]), "{table:?}: {due:?}");
         assert_eq!(worker.claim(table).await, [bad]);
@@ -143,12 +152,14 @@ async fn a_worker_fails_retries_and_gives_up(db: TestDatabase) {
             worker.round(table, |_| Step::Done).await,
             Vec::<Uuid>::new()
         );
+
         let dead: bool = db
             .scalar(&format!(
                 "SELECT recovered_at IS NULL FROM wh_dead_letters WHERE source_id = '{spent}'"
             ))
             .await;
         assert!(dead);
+
         db.execute("DELETE FROM wh_dead_letters").await;
     }
 }
@@ -157,6 +168,7 @@ async fn a_vanished_worker_keeps_its_leases(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox()).await;
     assert_eq!(worker.round(WorkTable::Outbox, |_| Step::Kept).await, [id]);
+
     let gone = worker.vanish().await;
     let held: bool = db
         .scalar(&format!(
@@ -195,6 +207,7 @@ async fn a_private_server_comes_back_with_its_rows() {
     let mut connection = db.connect().await;
     db.cluster().stop();
     assert!(connection.execute("SELECT 1").await.is_err());
+
     db.cluster().start_again();
     assert_eq!(
         db.scalar::<Uuid>("SELECT message_id FROM wh_outbox").await,
@@ -214,10 +227,12 @@ async fn another_role_has_no_rights() {
             .await
             .is_err()
     );
+
     drop(connection);
     db.execute(&format!("GRANT USAGE ON SCHEMA orders_svc TO {role}"))
         .await;
     drop(db);
+
     let other = TestDatabase::empty().await;
     let sql = format!("SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = '{role}')");
     assert!(!other.scalar::<bool>(&sql).await);
@@ -235,16 +250,19 @@ async fn the_pooler_gives_a_transaction_any_session() {
     let mut one = PgConnection::connect_with(&options).await.unwrap();
     let mut two = PgConnection::connect_with(&options).await.unwrap();
     one.execute("BEGIN").await.unwrap();
+
     let first: i32 = sqlx::query_scalar("SELECT pg_backend_pid()")
         .fetch_one(&mut one)
         .await
         .unwrap();
     two.execute("BEGIN").await.unwrap();
+
     let second: i32 = sqlx::query_scalar("SELECT pg_backend_pid()")
         .fetch_one(&mut two)
         .await
         .unwrap();
     assert_ne!(first, second);
+
     two.execute("COMMIT").await.unwrap();
     one.execute("COMMIT").await.unwrap();
     assert!(pooler.log().contains("login attempt"), "{}", pooler.log());
@@ -257,15 +275,18 @@ async fn the_proxy_counts_what_follows_authentication() {
     let options = PgConnectOptions::from_str(proxy.url()).unwrap();
     let mut connection = PgConnection::connect_with(&options).await.unwrap();
     let before = proxy.round_trips();
+
     for _ in 0..3 {
         connection.execute("SELECT 1").await.unwrap();
     }
+
     assert_eq!((proxy.round_trips() - before, proxy.connections()), (3, 1));
 
     proxy.freeze();
     let frozen =
         tokio::time::timeout(Duration::from_millis(100), connection.execute("SELECT 1")).await;
     assert!(frozen.is_err());
+
     proxy.thaw();
     proxy.cut();
     assert!(connection.execute("SELECT 1").await.is_err());

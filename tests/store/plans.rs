@@ -33,6 +33,7 @@ async fn fill(db: &TestDatabase) {
     } else {
         "UPDATE wh_inbox SET attempts = 12 WHERE source_commit_sequence % 100 = 0;"
     };
+
     db.execute(&format!(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id, status,
            attempts, created_at)
@@ -64,6 +65,7 @@ async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String
         .fetch_all(&mut db.connect().await)
         .await
         .unwrap_or_else(|error| panic!("{error}: {sql}"));
+
     rows.iter()
         .map(|row| row.get::<String, _>(0))
         .collect::<Vec<_>>()
@@ -109,6 +111,7 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
         .unwrap();
     arguments.add(None::<Json<serde_json::Value>>).unwrap();
     arguments.add(None::<Vec<String>>).unwrap();
+
     if work_rows {
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(false).unwrap();
@@ -116,11 +119,13 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
         arguments.add(None::<Vec<i32>>).unwrap();
         arguments.add(None::<Vec<String>>).unwrap();
     }
+
     arguments.add(None::<Vec<String>>).unwrap();
     if !work_rows {
         arguments.add(false).unwrap();
         arguments.add(vec![3]).unwrap();
     }
+
     arguments
 }
 
@@ -131,6 +136,7 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
     } else {
         "idx_inbox_stuck_sentinel"
     };
+
     // By attempts; oldest; newest.
     for newest in [None, Some(false), Some(true)] {
         let list = query(if newest.is_none() {
@@ -146,15 +152,18 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
         arguments.add(None::<Vec<String>>).unwrap();
         arguments.add(51_i64).unwrap();
         arguments.add(4_000).unwrap();
+
         match newest {
             None => arguments.add(None::<i32>).unwrap(),
             Some(newest) => arguments.add(newest).unwrap(),
         }
+
         let plan = plan(&db, list, arguments).await;
         assert!(
             plan.contains("idx_outbox_stuck_sentinel") && plan.contains(inbox_index),
             "{newest:?}: {plan}"
         );
+
         // Unused sort keys must drop out, so that the index can provide the order by attempts.
         // A branch that the planner has emptied names no table in its sort key.
         let sorts: Vec<&str> = plan
@@ -162,6 +171,7 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
             .filter(|line| line.contains("Sort Key") && line.contains('.'))
             .collect();
         assert!(newest.is_some() || sorts.len() >= 3, "{plan}");
+
         for sorted in sorts {
             assert_eq!(
                 sorted.contains("attempts"),
@@ -171,6 +181,7 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
             assert!(!sorted.contains("CASE"), "{newest:?}: {plan}");
         }
     }
+
     if db.era() >= Era::D {
         // Rows that lack their state were never tried: nobody looks for them.
         for least in [None, Some(10)] {
@@ -197,6 +208,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
         arguments.add(vec![Uuid::max()]).unwrap();
         arguments
     };
+
     for name in [
         "other_ids::MESSAGES",
         "rows::IN_SEVERAL_TABLES",
@@ -205,10 +217,12 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
         let on_shapes = query(name);
         let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
         assert_ne!(on_shapes.text(), text);
+
         let on_the_table = Query {
             parts: Box::leak(Box::new([&*text.leak()])),
             ..on_shapes
         };
+
         // Aliases and costs may differ, so compare which relation each scan reads, and how.
         let scans = |plan: String| -> Vec<String> {
             let scans = plan
@@ -286,11 +300,14 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
          ANALYZE wh_outbox",
     )
     .await;
+
     let mut arguments = first_page();
     arguments.add(false).unwrap();
     arguments.add(false).unwrap();
+
     let plan = plan(&db, query("BLOCKED_OUTBOX"), arguments).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
+
     // The rows are read once, however many results derive from them.
     assert_eq!(
         plan.matches("on idx_outbox_scheduled_for").count()
@@ -341,6 +358,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         },
     ))
     .await;
+
     let operation: Uuid = db
         .scalar("SELECT operation_id FROM whizbang_operator.operations")
         .await;
@@ -350,6 +368,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
              FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
         ))
         .await;
+
     // Use few ids: these tables are so small that a full scan would win for many.
     let with_ids = || {
         let mut arguments = PgArguments::default();
@@ -365,6 +384,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     let sql = |name: &str| query(name).sql_for(&schema, None);
     let sql_on = |name: &str, table: &str| query(name).sql_for(&schema, Some(table));
     let mut asked = vec![(sql("replay_owners::EVIDENCE"), with_ids())];
+
     if db.era() != Era::B {
         // There no index finds the dead letters of a message.
         let by_index = || {
@@ -375,15 +395,18 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         asked.push((sql("replay::LOCK"), by_index()));
         asked.push((sql("dead_letters::CANDIDATES"), by_index()));
     }
+
     let mut deaths = with_ids();
     deaths.add("s").unwrap();
     deaths.add(4_000).unwrap();
     asked.push((sql("FORMER_DEATHS"), deaths));
+
     let mut claim = of_operation();
     claim.add(10_000).unwrap();
     claim.add(500).unwrap();
     claim.add(i32::MAX).unwrap();
     asked.push((sql("CLAIM"), claim));
+
     let mut take_out = of_operation();
     take_out
         .add((10_000..10_500).collect::<Vec<i32>>())
@@ -391,16 +414,19 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     take_out.add(10_000).unwrap();
     take_out.add(10_499).unwrap();
     asked.push((sql("TAKE_OUT"), take_out));
+
     let mut unreserve = of_operation();
     unreserve
         .add((10_000..10_500).collect::<Vec<i32>>())
         .unwrap();
     unreserve.add(i64::MAX).unwrap();
     asked.push((sql("UNRESERVE"), unreserve));
+
     let mut to_reserve = of_operation();
     to_reserve.add(10_000).unwrap();
     to_reserve.add(500_i64).unwrap();
     asked.push((sql("TO_RESERVE"), to_reserve));
+
     let mut reserve = of_operation();
     reserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     reserve.add(10_000).unwrap();
@@ -409,6 +435,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     reserve.add("ann").unwrap();
     reserve.add("reserved").unwrap();
     asked.push((sql("RESERVE"), reserve));
+
     let mut reserved = PgArguments::default();
     reserved.add(ids[..500].to_vec()).unwrap();
     reserved
@@ -417,6 +444,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
             500
         ])
         .unwrap();
+
     asked.push((sql_on("GIVEN_BACK", "wh_dead_letters"), reserved));
     for table in ["wh_outbox", "wh_dead_letters"] {
         let mut arguments = of_operation();
@@ -426,8 +454,10 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         arguments
             .add(vec![Json(serde_json::json!({})); 50])
             .unwrap();
+
         asked.push((sql_on("UPDATE_RECORDED", table), arguments));
     }
+
     asked.push((sql_on("rows::REMOVE", "wh_inbox"), with_ids()));
     if db.era() >= Era::D {
         let mut neighbours = PgArguments::default();
@@ -437,6 +467,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         neighbours.add(ids[..10].to_vec()).unwrap();
         asked.push((sql("OUTBOX_NEIGHBOURS"), neighbours));
     }
+
     for (sql, arguments) in asked {
         let plan = explain(&db, &sql, arguments).await;
         let scans = plan.lines().filter(|line| {
@@ -456,6 +487,7 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
             Vec::<&str>::new(),
             "{sql}\n{plan}"
         );
+
         let all_members = format!("Index Cond: (operation_id = '{operation}'::uuid)");
         assert!(!plan.contains(&all_members), "{sql}\n{plan}");
     }

@@ -142,6 +142,7 @@ impl Scene {
             .bind(letter)
             .fetch_one(&mut self.db.connect().await)
             .await;
+
         answer.map_err(|error| {
             error
                 .as_database_error()
@@ -196,6 +197,7 @@ async fn a_row_that_waits_for_later_blocks_its_stream(db: TestDatabase) {
     scene.add(scene.next(WorkTable::Outbox)).await;
     scene.add(scene.next(WorkTable::Outbox)).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, NOTHING);
+
     scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
@@ -230,6 +232,7 @@ async fn an_item_that_waits_for_later_blocks_its_projection_alone(db: TestDataba
                 .scheduled_in("1h"),
         )
         .await;
+
     scene.add(item(&scene, "P").event(second)).await;
     scene.add(item(&scene, "Q").event(second)).await;
     assert_eq!(scene.claim(WorkTable::Perspective).await, [3]);
@@ -245,6 +248,7 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
                 .scheduled_in("1h"),
         )
         .await;
+
     scene.add(scene.next(WorkTable::Perspective)).await;
     assert_eq!(scene.claim(WorkTable::Perspective).await, NOTHING);
 }
@@ -252,6 +256,7 @@ async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
 async fn the_first_failure_waits_a_minute(db: TestDatabase) {
     let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
     assert_eq!(scene.claim(WorkTable::Outbox).await, [1]);
+
     let report = json!([{"MessageId": scene.rows[0], "CompletedStatus": 1, "Error": "boom"}]);
     scene
         .db
@@ -259,6 +264,7 @@ async fn the_first_failure_waits_a_minute(db: TestDatabase) {
             "SELECT process_outbox_failures('{report}', '2126-01-01T00:00Z')"
         ))
         .await;
+
     let row: Value = scene
         .db
         .scalar(
@@ -274,10 +280,12 @@ async fn a_dead_letter_is_due_at_once_and_comes_back(db: TestDatabase) {
     scene
         .add(scene.next(WorkTable::Outbox).column("flags", 64))
         .await;
+
     let before = scene.row(WorkTable::Outbox).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.due().await, 1);
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     let after = scene.row(WorkTable::Outbox).await;
     let partition = "SELECT partition_number = compute_partition(stream_id) FROM wh_outbox";
     if scene.era() >= Era::E {
@@ -307,6 +315,7 @@ async fn a_message_that_is_back_already_is_not_put_in_again(db: TestDatabase) {
         .db
         .insert(scene.next(WorkTable::Outbox).id(scene.rows[0]))
         .await;
+
     let late = scene.era() >= Era::E;
     assert_eq!(scene.recover(letter).await, Ok(!late));
     assert_eq!(scene.state(letter).await, (if late { 0 } else { 3 }, 0));
@@ -335,17 +344,20 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
     scene
         .add(scene.next(WorkTable::Perspective).event(event))
         .await;
+
     let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
     scene
         .db
         .insert(scene.next(WorkTable::Perspective).event(event))
         .await;
+
     let answer = if scene.era() >= Era::E {
         Ok(false)
     } else {
         Err("23505".to_owned())
     };
     assert_eq!(scene.recover(letter).await, answer);
+
     if scene.era() >= Era::E {
         // The same where the event is known, which is no reason to hold it.
         scene
@@ -359,6 +371,7 @@ async fn an_item_that_was_made_again_does_not_come_back(db: TestDatabase) {
         assert_eq!(scene.recover(letter).await, Ok(false));
         assert_eq!(scene.state(letter).await, (0, 0));
     }
+
     assert_eq!(scene.count(WorkTable::Perspective).await, 1);
 }
 
@@ -377,12 +390,14 @@ async fn a_held_dead_letter_has_to_be_scheduled_first(db: TestDatabase) {
         .execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
         .await;
     assert_eq!(scene.recover(letter).await, Ok(false));
+
     scene
         .db
         .execute(&format!(
             "SELECT schedule_next_dead_letter_attempt('{letter}', now())"
         ))
         .await;
+
     assert_eq!(scene.recover(letter).await, Ok(true));
 }
 
@@ -418,6 +433,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     let mut scene = Scene::with(db, WorkTable::Outbox, 1).await;
     let old = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(old).await, Ok(true));
+
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(
         scene.state(old).await,
@@ -428,6 +444,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
         }
     );
     assert_eq!(scene.state(new).await, (0, 0));
+
     // Eras C and D count the failed recovery. B starts over, and so does E, because it was never
     // settled.
     let counted = matches!(scene.era(), Era::C | Era::D);
@@ -450,14 +467,17 @@ async fn a_message_that_must_run_only_once_comes_back_parked_from_e_on(db: TestD
                 .parked(),
         )
         .await;
+
     scene.add(scene.next(WorkTable::Outbox)).await;
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     let late = scene.era() >= Era::E;
     assert_eq!(
         scene.claim(WorkTable::Outbox).await,
         if late { vec![2] } else { vec![1, 2] }
     );
+
     let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
     assert_eq!(scene.db.scalar::<i64>(parked).await, i64::from(late));
 }
@@ -471,10 +491,12 @@ async fn an_inbox_row_without_stream_waits_for_the_streams_of_others_from_d_on(d
                 .column("stream_id", Value::Null),
         )
         .await;
+
     scene.add(scene.next(WorkTable::Inbox)).await;
     let other = scene.db.insert(Row::live_instance()).await;
     let owned = Row::active_stream(Uuid::now_v7(), Some(other)).column("lease_expiry", time("5m"));
     scene.db.insert(owned).await;
+
     let waits = scene.era() >= Era::D;
     assert_eq!(
         scene.claim(WorkTable::Inbox).await,
@@ -495,11 +517,13 @@ async fn an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on(db: TestDa
             urgent
         })
         .await;
+
     for _ in 0..2 {
         scene
             .add(scene.next(WorkTable::Inbox).stream(Uuid::now_v7()))
             .await;
     }
+
     assert_eq!(
         scene.claim(WorkTable::Inbox).await,
         if stops { vec![] } else { vec![1, 2, 3] }
@@ -556,8 +580,10 @@ async fn publish(scene: &mut Scene) {
 async fn a_dead_letter_recovers_until_its_message_is_done(db: TestDatabase) {
     let (mut scene, letter) = recovered(db).await;
     assert_eq!(scene.state(letter).await, (1, 0));
+
     publish(&mut scene).await;
     assert_eq!(scene.state(letter).await, (3, 0));
+
     let settled = format!(
         "SELECT recovered_at IS NOT NULL AND retried_on_generations = '{{{GENERATION}}}' \
          FROM wh_dead_letters"
@@ -573,13 +599,16 @@ async fn whoever_changes_a_recovering_dead_letter_breaks_the_link(db: TestDataba
         .await;
     publish(&mut scene).await;
     assert_eq!(scene.state(letter).await, (2, 0));
+
     scene
         .db
         .execute(&format!(
             "SELECT schedule_next_dead_letter_attempt('{letter}', now())"
         ))
         .await;
+
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     publish(&mut scene).await;
 }
 
@@ -599,6 +628,7 @@ async fn the_sweep_breaks_the_link_and_the_message_runs_twice(db: TestDatabase) 
             .await
     );
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     publish(&mut scene).await;
 }
 
@@ -606,15 +636,18 @@ async fn a_newer_dead_letter_takes_back_what_was_recovered(db: TestDatabase) {
     let (mut scene, old) = recovered(db).await;
     publish(&mut scene).await;
     assert_eq!(scene.state(old).await, (3, 0));
+
     scene
         .db
         .insert(scene.next(WorkTable::Outbox).id(scene.rows[0]))
         .await;
+
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(
         (scene.state(old).await, scene.state(new).await),
         ((2, 2), (0, 0))
     );
+
     let open = "SELECT count(*) FROM wh_dead_letters WHERE recovered_at IS NULL";
     assert_eq!(scene.db.scalar::<i64>(open).await, 2);
 }
@@ -630,10 +663,12 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
         .column("priority", 60);
     let id = scene.add(row).await;
     scene.db.insert(Row::deduplication(id, 1)).await;
+
     let before = scene.row(WorkTable::Inbox).await;
     let letter = scene.dead_letter(WorkTable::Inbox, 1).await;
     assert_eq!(scene.worker.recover_due(10).await, [(letter, true)]);
     assert_eq!(scene.state(letter).await, (1, 0));
+
     let after = scene.row(WorkTable::Inbox).await;
     for column in [
         "event_data",
@@ -646,6 +681,7 @@ async fn the_service_brings_an_inbox_message_back(db: TestDatabase) {
     ] {
         assert_eq!(after[column], before[column], "{column}");
     }
+
     assert_eq!(after["handler_name"], "OrderPlacedHandler");
     assert_eq!(
         scene
@@ -684,8 +720,10 @@ async fn an_old_dead_letter_comes_back_as_its_envelope_tells(db: TestDatabase) {
         .db
         .insert(Row::stored_event(scene.stream, 1).id(Uuid::from_u128(7)))
         .await;
+
     let letter = scene.db.insert(letter).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     let row = scene.row(WorkTable::Outbox).await;
     assert_eq!(
         row["envelope_type"],
@@ -707,6 +745,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     scene
         .add(scene.next(WorkTable::Perspective).event(event))
         .await;
+
     let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
     let applied = scene.db.insert(Row::stored_event(scene.stream, 5)).await;
     scene
@@ -714,6 +753,7 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
         .insert(Row::cursor(scene.stream, Some(applied)))
         .await;
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     let cursor: Value = scene
         .db
         .scalar(
@@ -740,6 +780,7 @@ async fn an_item_that_cannot_run_is_held(db: TestDatabase) {
         assert_eq!(scene.recover(letter).await, Ok(false));
         assert_eq!(scene.state(letter).await, (2, 0));
     }
+
     let told = "SELECT count(operator_notes) FROM wh_dead_letters";
     assert_eq!(scene.db.scalar::<i64>(told).await, 2);
 }
@@ -754,8 +795,10 @@ async fn a_message_that_the_event_store_lacks_is_appended(db: TestDatabase) {
                 .body(json!({"p": {"orderId": 1}})),
         )
         .await;
+
     let letter = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
+
     let stored: Value = scene
         .db
         .scalar(&format!(
@@ -776,6 +819,7 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
             .await
     );
     assert_eq!(scene.order().await, [1, 3, 4, 2]);
+
     let moved = scene.rows[1];
     let next = scene.rows[2];
     scene
@@ -786,7 +830,9 @@ async fn a_recovered_message_can_be_given_its_place(db: TestDatabase) {
              FROM wh_outbox n WHERE o.message_id = '{moved}' AND n.message_id = '{next}'"
         ))
         .await;
+
     assert_eq!(scene.order().await, [1, 2, 3, 4]);
+
     let claimed = scene.worker.claim(WorkTable::Outbox).await;
     assert_eq!(scene.numbers(&claimed), [1, 2, 3, 4]);
 }
@@ -800,8 +846,10 @@ async fn a_row_without_position_comes_last(db: TestDatabase) {
                 .column("emission_position", Value::Null),
         )
         .await;
+
     scene.add(scene.next(WorkTable::Outbox)).await;
     assert_eq!(scene.order().await, [2, 1]);
+
     let claimed = scene.worker.claim(WorkTable::Outbox).await;
     assert_eq!(scene.numbers(&claimed), [2, 1]);
 }

@@ -68,6 +68,7 @@ impl Scene {
         let sql = format!(
             "SELECT message_id FROM store_{queue}_messages({message}, NULL, NULL, now(), 10000)"
         );
+
         self.db.scalar(&sql).await
     }
 
@@ -143,6 +144,7 @@ async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
     ] {
         scene.item(perspective, event).await;
     }
+
     let versions = "SELECT stream_version FROM wh_perspective_events ORDER BY event_work_id";
     assert_eq!(scene.rows(versions).await, json!([[2], [null], [null]]));
 
@@ -153,6 +155,7 @@ async fn triggers_fill_collective_versions_and_clear_unflagged_cursors() {
             .insert(cursor.column("rewind_trigger_event_id", json!(event)))
             .await;
     }
+
     let triggers = "SELECT rewind_trigger_event_id FROM wh_perspective_cursors ORDER BY status";
     assert_eq!(scene.rows(triggers).await, json!([[null], [event]]));
 }
@@ -178,6 +181,7 @@ async fn abandon() -> (Scene, Uuid, Uuid) {
            FROM unnest(ARRAY['G', 'H']) AS key"
     );
     scene.db.execute(&progress).await;
+
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
     assert_eq!(scene.progress().await, abandoned());
     (scene, item, letter)
@@ -197,13 +201,16 @@ async fn completion_clears_the_marks_and_any_insert_sets_them() {
     let (scene, item, letter) = abandon().await;
     assert!(scene.recover(letter).await);
     assert_eq!(scene.progress().await, abandoned());
+
     scene.complete_item(item).await;
     assert_eq!(scene.progress().await, resumable());
+
     scene
         .db
         .execute("CREATE TABLE saved AS TABLE wh_dead_letters; DELETE FROM wh_dead_letters")
         .await;
     assert_eq!(scene.progress().await, resumable());
+
     scene
         .db
         .execute("INSERT INTO wh_dead_letters TABLE saved")
@@ -225,12 +232,14 @@ async fn discarding_clears_the_marks_but_giving_up_does_not() {
             .await;
         assert_eq!(scene.progress().await, abandoned());
     }
+
     scene
         .db
         .execute(&format!(
             "SELECT mark_dead_letter_discarded('{letter}', 'obsolete')"
         ))
         .await;
+
     assert_eq!(scene.progress().await, resumable());
 }
 
@@ -248,9 +257,11 @@ async fn an_item_is_late_by_version() {
             .insert(Row::cursor(scene.stream, Some(applied)).perspective(perspective))
             .await;
     }
+
     for (perspective, event) in [("P", first), ("P", second), ("Q", second)] {
         scene.store_item(perspective, event).await;
     }
+
     let cursors = "SELECT status, rewind_trigger_event_id \
                    FROM wh_perspective_cursors ORDER BY perspective_name";
     assert_eq!(scene.rows(cursors).await, json!([[34, first], [2, null]]));
@@ -267,9 +278,11 @@ async fn a_sealed_stream_refuses_only_events() {
         scene.rows("SELECT state FROM wh_stream_lifecycle").await,
         json!([["Sealed"]])
     );
+
     let events = "SELECT event_id FROM wh_event_store ORDER BY version";
     assert_eq!(scene.rows(events).await, json!([[first], [terminal]]));
     assert_eq!(scene.letters(refused).await, json!([[25, 0, 0]]));
+
     let generation: String = scene
         .db
         .scalar("SELECT generation FROM wh_dead_letters")
@@ -302,6 +315,7 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
         .db
         .execute("UPDATE wh_stream_lifecycle SET state = 'Archived'")
         .await;
+
     let requests = "SELECT state FROM wh_archive_restore_requests";
     let refused = scene.store("outbox", json!({})).await;
     assert_eq!(
@@ -312,6 +326,7 @@ async fn an_archived_stream_refuses_events_or_requests_a_restore() {
     let policy = "INSERT INTO wh_stream_type_policies SELECT stream_type, 'AutoRestore' \
                   FROM wh_stream_lifecycle";
     scene.db.execute(policy).await;
+
     let waiting = scene.store("outbox", json!({})).await;
     assert_eq!(scene.letters(waiting).await, json!([[27, 2, 2]]));
     assert_eq!(scene.rows(requests).await, json!([["Pending"]]));
@@ -326,6 +341,7 @@ async fn a_purge_marker_stops_only_repair_copies() {
         scene.stream
     );
     scene.db.execute(&marker).await;
+
     let item = scene.item("P", Uuid::now_v7()).await;
     let letter = scene.dead_letter(WorkTable::Perspective, item).await;
     assert!(!scene.recover(letter).await);
@@ -349,6 +365,7 @@ async fn a_purge_marker_stops_only_repair_copies() {
             json!({"MessageId": received, "RecoveredFromDeadLetterId": letter}),
         )
         .await;
+
     assert_eq!(scene.inbox_state(received).await, json!([1, false, null]));
 
     let copy = scene
@@ -366,8 +383,10 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
     let mut scene = Scene::new().await;
     let keyed = |sequence: i32| json!({"Flags": 128, "Metadata": {"sk": "k", "sg": "g"}, "SourceCommitSequence": sequence});
     scene.store("outbox", keyed(5)).await;
+
     let keys = "SELECT supersede_key, supersede_group FROM wh_event_store";
     assert_eq!(scene.rows(keys).await, json!([["k", "g"]]));
+
     scene
         .db
         .execute("UPDATE wh_event_store SET origin_commit_sequence = 5")
@@ -378,6 +397,7 @@ async fn a_superseded_event_is_settled_unless_it_is_recovered() {
         scene.inbox_state(older).await,
         json!([5, true, "repair satisfied"])
     );
+
     let newer = scene.store("inbox", keyed(6)).await;
     assert_eq!(scene.inbox_state(newer).await, json!([1, false, null]));
 
@@ -401,6 +421,7 @@ async fn handled_events_are_recorded_but_can_be_recovered() {
         (json!({"MessageId": v4}), 2),
         (json!({}), 4),
     ];
+
     let mut ids = Vec::new();
     for (fields, status) in messages {
         let id = scene.store("inbox", fields).await;
@@ -411,8 +432,10 @@ async fn handled_events_are_recorded_but_can_be_recovered() {
                 "SELECT process_inbox_completions('{report}', now())"
             ))
             .await;
+
         ids.push(id.to_string());
     }
+
     let lookup = format!(
         "SELECT covers_from <= now(), handled_ids FROM wh_receptor_handled_lookup('{{{}}}')",
         ids.join(",")
@@ -434,6 +457,7 @@ async fn applied_items_are_recorded_for_an_hour() {
             .db
             .execute("UPDATE wh_perspective_applied SET applied_at = now() - interval '61 minutes'")
             .await;
+
         let event = scene.event(version).await;
         scene.complete_item(scene.item("P", event).await).await;
         assert_eq!(
@@ -454,10 +478,12 @@ async fn recovery_accepts_messages_that_can_never_run() {
         .insert(Row::stored_event(scene.stream, 1).column("flags", 8))
         .await;
     scene.db.execute("DELETE FROM wh_event_body").await;
+
     let item = scene.item("P", ephemeral).await;
     let v4 = scene
         .add(Row::outbox().id(scene.db.scalar("SELECT gen_random_uuid()").await))
         .await;
+
     for (table, id) in [(WorkTable::Perspective, item), (WorkTable::Outbox, v4)] {
         let letter = scene.dead_letter(table, id).await;
         assert!(scene.recover(letter).await);
@@ -471,10 +497,13 @@ async fn maintenance_dead_letters_exhausted_inbox_rows_and_recovery_unparks_them
     let mut scene = Scene::new().await;
     let exhausted = scene.add(Row::inbox().parked().attempts(11)).await;
     scene.add(Row::inbox().parked().attempts(10)).await;
+
     let stuck = "SELECT message_id FROM find_stuck_inbox_rows(10, 500)";
     assert_eq!(scene.rows(stuck).await, json!([[exhausted]]));
+
     scene.db.execute("SELECT perform_maintenance()").await;
     assert_eq!(scene.letters(exhausted).await, json!([[5, 0, 0]]));
+
     scene.worker.recover_due(10).await;
     let rows = "SELECT attempts, scheduled_for FROM wh_inbox_state ORDER BY message_id";
     assert_eq!(scene.rows(rows).await, json!([[0, null], [10, "infinity"]]));
@@ -495,6 +524,7 @@ async fn stage_and_phase_decide_whether_an_instance_works() {
         let enter =
             format!("UPDATE wh_service_instances SET (startup_stage, lifecycle_phase) = ({state})");
         scene.db.execute(&enter).await;
+
         let answers = "SELECT eligible_for_work, wh_instance_may_claim(i)
                        FROM wh_service_instances i JOIN wh_instance_startup_stages()
                          USING (instance_id)";
@@ -512,16 +542,19 @@ async fn only_the_owner_of_an_active_partition_claims() {
     let mut scene = Scene::new().await;
     let by_map = "INSERT INTO wh_settings VALUES ('partition_ownership_mode', 'map', 'string')";
     scene.db.execute(by_map).await;
+
     let hand_over = format!(
         "INSERT INTO wh_partition_ownership VALUES (0, '{}', 1, 'handing_over')",
         scene.worker.instance()
     );
+
     for table in [WorkTable::Outbox, WorkTable::Inbox, WorkTable::Perspective] {
         let row = scene.add(table.row()).await;
         for change in ["DELETE FROM wh_partition_ownership", &hand_over] {
             scene.db.execute(change).await;
             assert!(scene.worker.claim(table).await.is_empty(), "{change}");
         }
+
         scene
             .db
             .execute("UPDATE wh_partition_ownership SET state = 'active'")
@@ -543,6 +576,7 @@ async fn an_expired_map_is_valid_while_its_members_are_alive() {
             .await
     };
     assert!(!is_valid().await);
+
     for (lease, member, valid) in [
         ("1h", gone, true),
         ("-1h", live, true),
@@ -573,8 +607,10 @@ async fn the_progress_window_keeps_a_role_after_its_lease() {
            '2 minutes', 3)"
     );
     scene.db.execute(&elect).await;
+
     let is_held = format!("SELECT wh_role_is_held('maintainer', '{holder}', 3)");
     assert!(scene.db.scalar::<bool>(&is_held).await);
+
     scene
         .db
         .execute("UPDATE wh_role_assignments SET progress_window = NULL")
@@ -594,6 +630,7 @@ async fn an_active_schedule_is_overdue_after_a_minute() {
     let overdue = scene.db.insert(due("-2m", 0)).await;
     scene.db.insert(due("-2m", 1)).await;
     scene.db.insert(due("-30s", 0)).await;
+
     let rule = "SELECT schedule_id FROM wh_schedules \
                 WHERE status = 0 AND next_fire_at < now() - interval '60s'";
     assert_eq!(scene.rows(rule).await, json!([[overdue]]));

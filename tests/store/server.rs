@@ -20,8 +20,10 @@ fn starts_answers_is_found_again_and_stops() {
         durable: false,
     };
     assert_eq!(status(folder.path()), Status::Absent);
+
     let server = Server::start(&spec).unwrap().stop_when_dropped();
     assert_eq!(status(folder.path()), Status::Running);
+
     for url in [server.url("postgres"), server.tcp_url("postgres").unwrap()] {
         let output = std::process::Command::new(server.psql())
             .args([&url, "-XAtc", "show max_connections"])
@@ -29,12 +31,15 @@ fn starts_answers_is_found_again_and_stops() {
             .unwrap();
         assert_eq!(String::from_utf8_lossy(&output.stdout), "7\n", "{output:?}");
     }
+
     assert_eq!(
         Server::start(&spec).unwrap_err().status(),
         ExitStatus::Conflict
     );
+
     let mut found = Server::attach(folder.path()).unwrap().unwrap();
     assert_eq!((found.pid(), found.port()), (server.pid(), server.port()));
+
     found.stop(Duration::from_secs(20)).unwrap();
     assert_eq!(status(folder.path()), Status::Stopped);
     assert!(Server::attach(folder.path()).unwrap().is_none());
@@ -63,6 +68,7 @@ fn starts_again_after_a_crash() {
             .parse()
             .unwrap(),
     );
+
     // One of its processes notices the crash late, and uses its memory until then.
     kill(checkpointer, Signal::SIGSTOP).unwrap();
     kill(
@@ -70,9 +76,11 @@ fn starts_again_after_a_crash() {
         Signal::SIGKILL,
     )
     .unwrap();
+
     let log = crashed.log();
     drop(crashed);
     assert_eq!(status(folder.path()), Status::Stopped);
+
     let server = std::thread::spawn(move || Server::start(&spec));
     while !server.is_finished()
         && !std::fs::read_to_string(&log)
@@ -81,9 +89,11 @@ fn starts_again_after_a_crash() {
     {
         std::thread::sleep(Duration::from_millis(5));
     }
+
     kill(checkpointer, Signal::SIGCONT).unwrap();
     let server = server.join().unwrap().unwrap().stop_when_dropped();
     assert_eq!(status(folder.path()), Status::Running);
+
     drop(server);
     assert_eq!(status(folder.path()), Status::Stopped);
 }
@@ -100,6 +110,7 @@ fn a_server_that_cannot_start_says_what_its_log_says() {
     };
     let error = Server::start(&spec).unwrap_err();
     assert_eq!(error.status(), ExitStatus::Unavailable);
+
     let cause = std::error::Error::source(&error).unwrap().to_string();
     assert!(cause.contains("no_such_setting"), "{cause}");
     assert_eq!(status(folder.path()), Status::Stopped);

@@ -48,6 +48,7 @@ impl Cluster {
         let folder = tempfile::tempdir_in(base_folder()).unwrap();
         let mut spec = spec(folder.path());
         let server = Server::start(&spec).unwrap();
+
         // The same port after a restart.
         spec.listen = Listen::SocketAndTcp(server.port());
         let lock = folder.path().join("lock");
@@ -57,6 +58,7 @@ impl Cluster {
             spec,
             _folder: folder,
         });
+
         Arc::new(Self {
             key: "private".to_owned(),
             lock,
@@ -82,6 +84,7 @@ impl Cluster {
                 templates: Default::default(),
             };
         }
+
         need_programs();
         let _turn = locked(&lock);
         let heartbeat = folder.join("heartbeat");
@@ -90,6 +93,7 @@ impl Cluster {
             // not stop it.
             File::create(&heartbeat).unwrap();
         }
+
         let server = Server::attach(&folder)
             .unwrap()
             .unwrap_or_else(|| start(&folder, &heartbeat));
@@ -192,6 +196,7 @@ impl Cluster {
 )]
 pub fn need_programs() {
     static SEEN_TO: OnceLock<()> = OnceLock::new();
+
     SEEN_TO.get_or_init(|| {
         if let Err(error) = installed(&[Package::Server], Binaries::look) {
             // Bypass the harness's output capture.
@@ -242,6 +247,7 @@ impl Drop for Private {
 #[cfg(target_os = "linux")]
 fn base_folder() -> PathBuf {
     const PLENTY: u64 = 4 << 30;
+
     let memory = Path::new("/dev/shm");
     let free = nix::sys::statvfs::statvfs(memory)
         .map_or(0, |found| found.blocks_available() * found.fragment_size());
@@ -263,6 +269,7 @@ fn spec(folder: &Path) -> ServerSpec {
         ("shared_buffers", "128MB"),
         ("max_wal_size", "2GB"),
     ];
+
     ServerSpec {
         folder: folder.to_path_buf(),
         listen: Listen::SocketAndTcp(0),
@@ -285,6 +292,7 @@ fn start(folder: &Path, heartbeat: &Path) -> Server {
             error.hints()
         )
     });
+
     File::create(heartbeat).unwrap();
     Command::new("sh")
         .args(["-c", include_str!("watchdog.sh"), "whizbang-watchdog"])
@@ -297,6 +305,7 @@ fn start(folder: &Path, heartbeat: &Path) -> Server {
         .process_group(0)
         .spawn()
         .unwrap();
+
     server
 }
 
@@ -325,6 +334,7 @@ fn source_key() -> String {
         digest.update(file.to_string_lossy().as_bytes());
         digest.update(fs::read(&file).unwrap());
     }
+
     digest
         .finalize()
         .iter()

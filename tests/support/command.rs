@@ -73,6 +73,7 @@ impl Whizbang {
             config: String::new(),
             database: None,
         };
+
         let folders = [
             ("HOME", ""),
             ("XDG_CONFIG_HOME", "config"),
@@ -90,12 +91,14 @@ impl Whizbang {
                 let folder = program.home.path().join(folder);
                 program.env(name, folder)
             });
+
         let fixed = [
             ("PATH", "/usr/bin:/bin"),
             ("USER", "oncall"),
             ("LOGNAME", "oncall"),
             ("TZ", "UTC"),
         ];
+
         fixed
             .into_iter()
             .fold(program, |program, (name, value)| program.env(name, value))
@@ -181,9 +184,11 @@ impl Whizbang {
             .stdin(Stdio::piped())
             .stdout(stdout)
             .stderr(Stdio::piped());
+
         let mut child = command.spawn().unwrap();
         let mut stdin = child.stdin.take().unwrap();
         let text = self.stdin.clone().unwrap_or_default();
+
         // A program that does not read its input closes the pipe early.
         thread::spawn(move || drop(stdin.write_all(&text)));
         let stdout = child.stdout.take().map(collect);
@@ -211,6 +216,7 @@ impl Whizbang {
             self.command(&program, &[])
         };
         command.env("TERM", "xterm-256color");
+
         Terminal::spawn(command, self.quoted_args(), (rows, columns))
     }
 
@@ -221,6 +227,7 @@ impl Whizbang {
             Some(database) => database.grants.ensure(&self.config),
             None => (),
         }
+
         let mut command = Command::new(program);
         command
             .args(before)
@@ -271,6 +278,7 @@ impl Output {
             .lines()
             .find_map(|line| line.strip_prefix("undo:   whizbang "));
         let line = line.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
+
         line.strip_suffix(" --reason '..'")
             .expect("a reason to be filled in")
             .split(' ')
@@ -321,6 +329,7 @@ impl Running {
             }
             thread::sleep(Duration::from_millis(2));
         }
+
         let status = exit_code(self.child.wait().unwrap());
         let (stdout, stderr) = self.collected();
         Output {
@@ -339,6 +348,7 @@ impl Running {
                 .unwrap_or_default();
             String::from_utf8_lossy(&bytes).into_owned()
         };
+
         (text(&mut self.stdout), text(&mut self.stderr))
     }
 }

@@ -94,6 +94,7 @@ impl Row {
             "received_at": time("0s"), "source_service_id": Uuid::from_u128(0x5e71ce), "priority": 150,
             "chain_emitted_at": time("0s"),
         });
+
         Self::of(&["wh_inbox", "wh_inbox_state"], "message_id", columns)
     }
 

@@ -86,6 +86,7 @@ impl TestDatabase {
         limit::set();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
+
         // Without syncing, copying files is faster than logging pages. Before version 15 it is the
         // only strategy.
         let copied = maintenance
@@ -98,6 +99,7 @@ impl TestDatabase {
             )))
             .await
             .unwrap_or_else(|error| panic!("cannot copy {template}: {error}"));
+
         let grants = Arc::new(Grants::new(Arc::clone(&cluster), &name));
         Self {
             name,
@@ -206,6 +208,7 @@ impl TestDatabase {
         if adds_objects.iter().any(|words| sql.contains(words)) {
             self.grants.expire();
         }
+
         let mut connection = self.take().await;
         connection
             .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql)))
@@ -256,6 +259,7 @@ impl TestDatabase {
         .fetch_all(&mut connection)
         .await
         .unwrap();
+
         let mut digests = BTreeMap::new();
         for table in tables {
             let sql = format!(
@@ -266,8 +270,10 @@ impl TestDatabase {
                 .fetch_one(&mut connection)
                 .await
                 .unwrap();
+
             digests.insert(table, digest);
         }
+
         self.put_back(connection);
         digests
     }
@@ -286,6 +292,7 @@ impl Drop for TestDatabase {
             .get_mut()
             .unwrap_or_else(std::sync::PoisonError::into_inner);
         statements.extend(roles.iter().map(|role| format!("DROP ROLE {role}")));
+
         // Use a thread, because the test's runtime cannot block. Best effort: the server is
         // temporary anyway.
         let _ = std::thread::spawn(move || {
@@ -293,6 +300,7 @@ impl Drop for TestDatabase {
                 .enable_all()
                 .build()
                 .ok()?;
+
             runtime.block_on(async {
                 let options = PgConnectOptions::from_str(&url).ok()?;
                 let mut connection = PgConnection::connect_with(&options).await.ok()?;

@@ -44,8 +44,10 @@ pub async fn run(connection: &mut PgConnection, era: Era, claimed: &[Uuid]) -> V
         } else {
             store(connection, era, &event).await
         };
+
         links.push((event.message_id, link));
     }
+
     links
 }
 
@@ -69,6 +71,7 @@ async fn unstored_events(connection: &mut PgConnection, era: Era) -> Vec<Unstore
          ORDER BY i.source_commit_sequence, {arrival} i.message_id",
         state_table(era)
     );
+
     sqlx::query_as(sqlx::AssertSqlSafe(sql))
         .fetch_all(connection)
         .await
@@ -95,12 +98,14 @@ async fn refusal(connection: &mut PgConnection, era: Era, event: &UnstoredEvent)
     if era < Era::EPlus {
         return None;
     }
+
     let sql = "SELECT CASE
                    WHEN EXISTS (SELECT FROM wh_stream_lifecycle WHERE stream_id = $1
                      AND sealed_at IS NOT NULL) THEN 25
                    WHEN EXISTS (SELECT FROM wh_event_store WHERE stream_id = $1
                      AND flags & 8 <> $2 & 8) THEN 22
                END";
+
     sqlx::query_scalar(sql)
         .bind(event.stream_id)
         .bind(event.flags)
@@ -124,6 +129,7 @@ async fn refuse(connection: &mut PgConnection, event: &UnstoredEvent, reason: i3
                       jsonb_build_object('event_data', event_data, 'metadata', metadata),
                       metadata, $2, 'the stream refused the event', 0, 'whizbang/event-store-copy'
                FROM wh_inbox WHERE message_id = $1";
+
     sqlx::query(sql)
         .bind(event.message_id)
         .bind(reason)
@@ -149,6 +155,7 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
                   WHERE e.stream_id = i.stream_id), $2, $3{body}
          FROM wh_inbox AS i WHERE message_id = $1"
     );
+
     let query = sqlx::query(sqlx::AssertSqlSafe(sql))
         .bind(event.message_id)
         .bind(event.origin)
@@ -163,5 +170,6 @@ async fn store(connection: &mut PgConnection, era: Era, event: &UnstoredEvent) -
             .await
             .unwrap();
     }
+
     Link::Stored
 }

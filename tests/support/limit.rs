@@ -37,6 +37,7 @@ impl Watched {
                 name: name.to_owned(),
                 begun: Instant::now(),
             };
+
             RUNNING
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)

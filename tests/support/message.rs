@@ -125,6 +125,7 @@ impl Message {
             flags,
             ..
         } = self.identity();
+
         let row = row
             .id(self.id)
             .stream(self.stream)
@@ -180,6 +181,7 @@ impl Message {
         .execute(&mut db.connect().await)
         .await
         .unwrap();
+
         dead_letter
     }
 }

@@ -91,6 +91,7 @@ pub fn psql(cluster: &Cluster, database: &str, script: &str) -> Output {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
+
     // psql closes its input at the first error, which its status then reports.
     let _ = child.stdin.take().unwrap().write_all(script.as_bytes());
     let output = child.wait_with_output().unwrap();

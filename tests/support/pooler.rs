@@ -31,6 +31,7 @@ impl Pooler {
         let folder = tempfile::tempdir().unwrap();
         let account = Account::for_server().unwrap();
         account.own_folder(folder.path()).unwrap();
+
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
             .unwrap()
             .local_addr()
@@ -50,6 +51,7 @@ impl Pooler {
         let file = folder.path().join("pgbouncer.ini");
         std::fs::write(&file, settings).unwrap();
         account.own(&file).unwrap();
+
         let program = installed(&[Package::Pooler], || Ok(program()))
             .unwrap_or_else(|error| panic!("{error}; {}", error.hints().join("; ")));
         let mut command = Command::new(program);
@@ -59,6 +61,7 @@ impl Pooler {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
+
         account.apply(&mut command);
         let child = command.current_dir(folder.path()).spawn().unwrap();
         let url = format!(
@@ -67,6 +70,7 @@ impl Pooler {
         );
         let mut pooler = Self { child, folder, url };
         let end = Instant::now() + Duration::from_secs(20);
+
         while TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             let ended = pooler.child.try_wait().unwrap();
             assert!(
@@ -76,6 +80,7 @@ impl Pooler {
             );
             thread::sleep(Duration::from_millis(10));
         }
+
         pooler
     }
 

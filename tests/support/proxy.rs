@@ -54,6 +54,7 @@ impl Proxy {
         url.set_host(Some("127.0.0.1")).unwrap();
         url.set_port(Some(listener.local_addr().unwrap().port()))
             .unwrap();
+
         // The proxy has to read the protocol messages, so TLS is off.
         url.set_query(Some("sslmode=disable"));
         let state = Arc::new(Mutex::new(State::default()));
@@ -63,6 +64,7 @@ impl Proxy {
                 serve(client, target, &shared);
             }
         });
+
         Self {
             state,
             url: url.into(),
@@ -146,12 +148,14 @@ impl Startup {
         if self.over {
             return;
         }
+
         self.pending.extend_from_slice(bytes);
         while let [kind, a, b, c, d, ..] = self.pending[..] {
             let length = 1 + u32::from_be_bytes([a, b, c, d]) as usize;
             if self.pending.len() < length {
                 return;
             }
+
             self.pending.drain(..length);
             if kind == b'Z' {
                 self.over = true;
@@ -169,6 +173,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     else {
         return;
     };
+
     client.set_nodelay(true).unwrap();
     server.set_nodelay(true).unwrap();
     locked.connections += 1;
@@ -176,6 +181,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
         .open
         .extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
+
     let talk = Arc::new(Mutex::new(ConnectionState::default()));
     let client_too = client.try_clone().unwrap();
     let server_too = server.try_clone().unwrap();
@@ -188,6 +194,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
                 state.lose_commit = false;
                 talk.answer_is_lost = true;
             }
+
             talk.client_spoke = talk.startup.over;
             if talk.startup.over
                 && state
@@ -196,13 +203,16 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
             {
                 state.cut();
             }
+
             state.frozen |= talk.startup.over
                 && state
                     .freeze_after
                     .is_some_and(|limit| state.round_trips >= limit);
+
             true
         });
     });
+
     let state = Arc::clone(state);
     thread::spawn(move || {
         forward(server_too, client_too, &state, |state, bytes| {
@@ -227,6 +237,7 @@ fn forward(
         while state.lock().unwrap().frozen {
             thread::sleep(Duration::from_millis(2));
         }
+
         let wait_for_enter = note(&mut state.lock().unwrap(), &buffer[..length]);
         let mut answer = &buffer[..length];
         let mut ready = &[][..];
@@ -236,9 +247,11 @@ fn forward(
         {
             (answer, ready) = answer.split_at(length - READY);
         }
+
         if !wait_for_enter || to.write_all(answer).is_err() {
             break;
         }
+
         if !ready.is_empty() {
             thread::sleep(Duration::from_millis(5));
             if to.write_all(ready).is_err() {
@@ -246,6 +259,7 @@ fn forward(
             }
         }
     }
+
     let _ = to.shutdown(Shutdown::Both);
     let _ = from.shutdown(Shutdown::Both);
 }
@@ -262,6 +276,7 @@ fn authentication_ends_with_the_first_ready_for_query() {
     let (first, last) = bytes.split_at(bytes.len() - 4);
     startup.server_said(first);
     assert!(!startup.over);
+
     startup.server_said(last);
     assert!(startup.over);
 }

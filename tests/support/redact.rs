@@ -19,12 +19,14 @@ pub fn redact(text: &str) -> String {
                     ids.push(id);
                     ids.len() - 1
                 });
+
             Some((length, format!("[uuid-{}]", number + 1)))
         } else if let Some(length) = time_length(rest) {
             Some((length, "[time]".to_owned()))
         } else {
             duration_length(rest).map(|length| (length, "[duration]".to_owned()))
         };
+
         if let Some((length, name)) = found {
             result.push_str(&name);
             rest = &rest[length..];
@@ -35,6 +37,7 @@ pub fn redact(text: &str) -> String {
             rest = &rest[next.len_utf8()..];
         }
     }
+
     result
 }
 
@@ -76,6 +79,7 @@ fn time_length(text: &str) -> Option<usize> {
     if text[length..].starts_with('.') {
         length += 1 + digits(&text[length + 1..]);
     }
+
     let zone = &text[length..];
     length += if zone.starts_with('Z') {
         1
@@ -88,6 +92,7 @@ fn time_length(text: &str) -> Option<usize> {
     } else {
         0
     };
+
     ends_word(text, length).then_some(length)
 }
 
@@ -104,6 +109,7 @@ fn duration_length(text: &str) -> Option<usize> {
     if text[length..].starts_with(' ') {
         length += 1;
     }
+
     let unit = ["ms", "µs", "us", "ns"]
         .into_iter()
         .find(|unit| text[length..].starts_with(unit))?;

@@ -47,9 +47,11 @@ impl Release {
         let mut grants = lines.join("\n");
         grants = grants.replace(" orders ", &format!(" {SCHEMA} "));
         grants = grants.replace(" orders.", &format!(" {SCHEMA}."));
+
         for name in ["oncall", "monitor", "approver"] {
             grants = grants.replace(&format!("\"{name}\""), role);
         }
+
         grants
     }
 }

@@ -27,12 +27,14 @@ impl Row {
         let Value::Object(columns) = columns else {
             panic!("columns are an object")
         };
+
         let row = Self {
             tables: tables.to_vec(),
             key,
             columns,
             required: Vec::new(),
         };
+
         if row.columns.contains_key(key) {
             row
         } else {
@@ -196,6 +198,7 @@ impl Row {
                 assert_ne!(position, 0, "this era has no table {table}");
                 continue;
             };
+
             unknown.retain(|name| !columns.contains(name));
             let names: Vec<_> = columns
                 .iter()
@@ -210,17 +213,20 @@ impl Row {
                 "INSERT INTO {schema}.{table} ({list}) SELECT {list} \
                  FROM jsonb_populate_record(NULL::{schema}.{table}, $1)"
             );
+
             sqlx::query(sqlx::AssertSqlSafe(sql.as_str()))
                 .bind(Value::Object(self.columns.clone()))
                 .execute(&mut *connection)
                 .await
                 .unwrap_or_else(|error| panic!("cannot insert {:?}: {error}", self.columns));
         }
+
         assert!(
             unknown.is_empty(),
             "{:?} have no columns {unknown:?} in this era",
             self.tables
         );
+
         self.key()
     }
 }
@@ -250,6 +256,7 @@ pub fn time(when: &str) -> String {
     let Ok(length) = humantime::parse_duration(length) else {
         return when.to_owned();
     };
+
     let now: DateTime<Utc> = Utc::now();
     let moment = if past { now - length } else { now + length };
     moment.to_rfc3339_opts(SecondsFormat::Micros, true)

@@ -48,11 +48,13 @@ impl Screens {
             "$ whizbang {}\nexit {}",
             output.args, output.status
         );
+
         for (name, text) in [("stdout", &output.stdout), ("stderr", &output.stderr)] {
             if !text.is_empty() {
                 let _ = writeln!(self.transcript, "--- {name}\n{}", text.trim_end());
             }
         }
+
         self.transcript.push('\n');
     }
 
@@ -72,6 +74,7 @@ impl Drop for Screens {
             return;
         }
         assert!(!self.transcript.is_empty(), "the test added no screen");
+
         let (folder, name) = self.name.split_once("::").unwrap_or(("", &self.name));
         insta::with_settings!({
             snapshot_path => Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots").join(folder),
@@ -127,6 +130,7 @@ fn normalized(transcript: &str) -> String {
             .map(|(pattern, to)| (Regex::new(pattern).unwrap(), to))
             .collect()
     });
+
     let line = |line: &str| {
         PATTERNS
             .iter()
@@ -134,6 +138,7 @@ fn normalized(transcript: &str) -> String {
                 pattern.replace_all(&line, *to).into_owned()
             })
     };
+
     redact(transcript)
         .lines()
         .map(line)

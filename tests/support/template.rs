@@ -32,16 +32,19 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
     if let Some(name) = cluster.template(era).get() {
         return name.clone();
     }
+
     let schema = built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
         fill(&mut connection, era).await;
         connection.close().await.unwrap();
     })
     .await;
+
     let _turn = cluster.lock();
     if let Some(name) = cluster.template(era).get() {
         return name.clone();
     }
+
     let name = with_grants(cluster, maintenance, &schema).await;
     cluster.template(era).get_or_init(|| name).clone()
 }
@@ -62,6 +65,7 @@ async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: 
         &format!("CREATE DATABASE {building} TEMPLATE {schema}"),
     )
     .await;
+
     let grants = operator::print(cluster, &building, "")
         .expect_status(0)
         .stdout;
@@ -71,6 +75,7 @@ async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: 
         .map(|byte| format!("{byte:02x}"))
         .collect();
     let name = format!("{schema}_{digest}");
+
     if exists(maintenance, &name).await {
         run(
             maintenance,
@@ -81,6 +86,7 @@ async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: 
         operator::psql(cluster, &building, &grants).expect_status(0);
         finish(maintenance, &building, &name).await;
     }
+
     name
 }
 
@@ -124,10 +130,12 @@ async fn built(
     if exists(maintenance, &name).await {
         return name;
     }
+
     let _turn = cluster.lock();
     if exists(maintenance, &name).await {
         return name;
     }
+
     // Build under a temporary name, and rename when complete.
     let building = format!("{name}_building");
     run(
@@ -152,6 +160,7 @@ async fn finish(maintenance: &mut PgConnection, building: &str, name: &str) {
         &format!("ALTER DATABASE {building} WITH ALLOW_CONNECTIONS false"),
     )
     .await;
+
     run(
         maintenance,
         &format!("ALTER DATABASE {building} RENAME TO {name}"),
@@ -168,12 +177,15 @@ async fn fill(connection: &mut PgConnection, era: Era) {
     migrate::apply_whizbang(connection, era.shape())
         .await
         .unwrap();
+
     let change = folder("tests/fixtures").join(format!("era_{}.sql", era.letter()));
     if change.exists() {
         run(connection, &format!("SET search_path = {SCHEMA}, public")).await;
         run_file(connection, &change).await;
     }
+
     migrate::apply(connection).await.unwrap();
+
     // The default message type is an event that another service's projection follows.
     let follow = "INSERT INTO wh_message_associations (message_type, association_type, target_name,
                     service_name)
@@ -195,6 +207,7 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
     GzDecoder::new(File::open(dump).unwrap())
         .read_to_string(&mut script)
         .unwrap();
+
     // Older releases of psql do not know the first two commands, which only guard against what a
     // dump may smuggle in. How values are compressed is the server's business, and some servers are
     // built without lz4.
@@ -203,12 +216,14 @@ fn restore(cluster: &Cluster, url: &str, release: Release) {
         .split_inclusive('\n')
         .filter(|line| !not_everywhere.iter().any(|word| line.contains(word)));
     let script: String = lines.collect();
+
     let mut psql = Command::new(cluster.psql())
         .args(["-X", "-q", "-1", "-v", "ON_ERROR_STOP=1", "-d", url])
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
         .spawn()
         .unwrap();
+
     psql.stdin
         .take()
         .unwrap()
@@ -240,6 +255,7 @@ fn sql_files(folder: &Path) -> Vec<PathBuf> {
     let Ok(entries) = fs::read_dir(folder) else {
         return Vec::new();
     };
+
     let mut files: Vec<PathBuf> = entries
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "sql"))

@@ -51,6 +51,7 @@ impl Screen {
     /// Holds back an unfinished frame, as a real terminal does, so that no test sees half of one.
     fn receive(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
+
         // An earlier read may have ended inside an escape sequence.
         let from = self.drawn.saturating_sub(BEGIN_FRAME.len());
         let last = |mark: &[u8]| {
@@ -81,6 +82,7 @@ impl Terminal {
             .stdin(pair.slave.try_clone().unwrap())
             .stdout(pair.slave.try_clone().unwrap())
             .stderr(pair.slave);
+
         let child = command.spawn().unwrap();
         // Close our copies of the slave, or the reader would never see the end.
         drop(command);
@@ -97,11 +99,13 @@ impl Terminal {
                 screen.receive(&buffer[..length]);
                 screen.ended = length == 0;
                 shared.1.notify_all();
+
                 if length == 0 {
                     return;
                 }
             }
         });
+
         Self {
             child,
             args,
@@ -129,6 +133,7 @@ impl Terminal {
             .emulator
             .screen_mut()
             .set_size(rows, columns);
+
         let rows = rows.to_string();
         let columns = columns.to_string();
         let mut stty = Command::new("stty");
@@ -148,10 +153,12 @@ impl Terminal {
             let found = screen.bytes[self.seen..]
                 .windows(text.len())
                 .position(|part| part == text.as_bytes());
+
             if let Some(position) = found {
                 self.seen += position + text.len();
                 return;
             }
+
             let left = end.saturating_duration_since(Instant::now());
             if screen.ended || left.is_zero() {
                 panic!(
@@ -159,6 +166,7 @@ impl Terminal {
                     String::from_utf8_lossy(&screen.bytes)
                 );
             }
+
             screen = changed.wait_timeout(screen, left).unwrap().0;
         }
     }
@@ -207,6 +215,7 @@ impl Terminal {
                 .into_iter()
                 .filter_map(|(is_set, code)| is_set.then_some(code))
                 .collect();
+
             format!(
                 "\u{1b}[0{colour}{flags}m{}",
                 if cell.has_contents() {
@@ -216,6 +225,7 @@ impl Terminal {
                 }
             )
         };
+
         let line = |row| {
             (0..columns)
                 .filter_map(|column| screen.cell(row, column))
@@ -249,8 +259,10 @@ impl Terminal {
                     String::from_utf8_lossy(&screen.bytes)
                 );
             }
+
             screen = changed.wait_timeout(screen, left).unwrap().0;
         }
+
         let stdout = String::from_utf8_lossy(&screen.bytes).replace("\r\n", "\n");
         drop(screen);
         Output {
@@ -278,10 +290,12 @@ fn talks_with_a_program_that_asks() {
         "test -t 0 && test -t 1 && test -t 2 && printf 'name? ' && read name && echo \"<$name>\"; \
          exit 3",
     ]);
+
     let mut terminal = Terminal::spawn(command, String::new(), (24, 80));
     terminal.expect("name? ");
     terminal.send_line("ada");
     terminal.expect("<ada>");
+
     let output = terminal.finish();
     assert_eq!(
         (output.status, output.stdout.as_str()),
@@ -303,6 +317,7 @@ fn a_frame_appears_whole_however_it_is_split() {
                 "{shown:?} in parts of {size}"
             );
         }
+
         assert_eq!(screen.emulator.screen().contents(), "new");
     }
 }

@@ -125,6 +125,7 @@ impl Worker {
                 .await;
                 continue;
             }
+
             ran.push(id);
             match step(id) {
                 Step::Done => drop(self.complete(table, id).await),

@@ -123,6 +123,7 @@ impl Assessment {
             members: (ids.len() + not_ids.len()) as u64,
             ..Self::default()
         };
+
         let forecast = verb
             .forecast(
                 tx,
@@ -142,6 +143,7 @@ impl Assessment {
         assessment
             .items
             .extend(not_ids.iter().map(|word| malformed(word)));
+
         Ok(assessment)
     }
 
@@ -161,6 +163,7 @@ impl Assessment {
         if canary > 0 {
             common.push(Group::new("canary", "", canary as u64));
         }
+
         common.push(Group::new("streams", "", size.streams.unsigned_abs()));
         let mut signatures: Vec<(String, i64)> = seen
             .signatures
@@ -168,6 +171,7 @@ impl Assessment {
             .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count))
             .collect();
         signatures.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));
+
         let signature = |(signature, count): (String, i64)| {
             Group::new("signature", signature, count.unsigned_abs())
         };
@@ -184,6 +188,7 @@ impl Assessment {
             errors,
             ..Self::default()
         };
+
         progress.begin(count);
         let begun = Clock::now();
         let mut from = i32::MIN;
@@ -192,6 +197,7 @@ impl Assessment {
             if claim.ids.is_empty() {
                 break;
             }
+
             from = next;
             verb.begin(claim.table);
             let terms = Terms {
@@ -208,8 +214,10 @@ impl Assessment {
                 )
                 .await?;
             assessment.judge(forecast, options, PORTION as usize);
+
             progress.set(assessment.judged);
         }
+
         if verb.action() == Action::Replay {
             assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
             let warnings = bulk::warnings(tx).await?.into_iter();
@@ -217,6 +225,7 @@ impl Assessment {
                 .map(|(what, count)| (what, count.unsigned_abs()))
                 .collect();
         }
+
         Ok(assessment)
     }
 
@@ -236,6 +245,7 @@ impl Assessment {
             ..Self::default()
         };
         progress.begin(count);
+
         let begun = Clock::now();
         let portions = matches.iter().flat_map(|claim| {
             claim
@@ -243,6 +253,7 @@ impl Assessment {
                 .chunks(PORTION as usize)
                 .map(|ids| (claim.table, ids))
         });
+
         for (table, ids) in portions.take_while(|_| begun.elapsed() <= TIME_LIMIT) {
             verb.begin(table);
             let terms = Terms {
@@ -253,13 +264,16 @@ impl Assessment {
                 .forecast(tx, ids, terms, &assessment.ready_letters, true)
                 .await?;
             assessment.judge(forecast, options, PORTION as usize);
+
             progress.set(assessment.judged);
         }
+
         if assessment.judged == count {
             assessment.count_subjects();
         } else if let Some(kinds) = bulk::kinds_of(tx, members).await? {
             assessment.common = grouped(&kinds, count);
         }
+
         Ok(assessment)
     }
 
@@ -272,6 +286,7 @@ impl Assessment {
             (None, _) => return Ok(None),
         };
         let members = common[0].span.count.unsigned_abs();
+
         Ok(Some(Self {
             members,
             common,
@@ -290,6 +305,7 @@ impl Assessment {
                 self.errors.insert(signature.to_string(), error);
             }
         }
+
         for (by, counts) in [("type", types), ("signature", signatures)] {
             let mut counts: Vec<(String, u64)> = counts.into_iter().collect();
             counts.sort_by_key(|(_, count)| Reverse(*count));
@@ -318,6 +334,7 @@ impl Assessment {
                 .into_iter()
                 .map(|(id, subject)| (id.to_string(), subject)),
         );
+
         for item in &items {
             self.judged += 1;
             let tried = trial.outcome(item.named).filter(|_| item.ready(overrides));
@@ -333,6 +350,7 @@ impl Assessment {
                 }
                 None => refused(item, overrides),
             };
+
             if !granted_by_yes.is_empty() {
                 let against: Vec<String> = item
                     .standing(overrides)
@@ -341,12 +359,15 @@ impl Assessment {
                 if self.with_a_yes.0 == 0 {
                     self.with_a_yes.1 = against.join("; ");
                 }
+
                 self.with_a_yes.0 += 1;
                 self.by_a_yes.extend(granted_by_yes);
                 outcome.warnings.extend(against);
             }
+
             if outcome.result == ItemResult::Done {
                 self.ready_letters.extend(item.dead_letter_id());
+
                 // An operator who overrides with a flag gets the same explanation as one who is
                 // prompted.
                 let allowed: Vec<String> = item
@@ -357,6 +378,7 @@ impl Assessment {
                     .add(item.named, item.warnings.iter().chain(&allowed));
                 outcome.warnings.extend(allowed);
             }
+
             if tried.is_some_and(|tried| tried.result != ItemResult::Done) {
                 let code = outcome.code.as_deref().unwrap_or_default();
                 *self
@@ -367,6 +389,7 @@ impl Assessment {
                 self.requirements.add(item, overrides);
                 self.count_objections(item, overrides, *asked);
             }
+
             self.refused
                 .extend((outcome.result != ItemResult::Done).then_some(item.named));
             if self.items.len() < most {
@@ -381,6 +404,7 @@ impl Assessment {
                 *self.overridden.entry((objection.code, flag)).or_default() += 1;
             }
         }
+
         for objection in item.decisive(overrides) {
             let flag = match objection.flag {
                 Some(_) if asked && objection.ask => " (allowed if you confirm)".to_owned(),
@@ -393,6 +417,7 @@ impl Assessment {
                 .entry((objection.code, flag))
                 .or_insert_with(first);
             *count += 1;
+
             example.add(&objection.message);
         }
     }
@@ -427,6 +452,7 @@ impl Assessment {
             1 => "; 1 will be skipped".to_owned(),
             left => format!("; {left} will be skipped"),
         };
+
         format!(
             "{} matched, {anyway} can be {past}{allowed}{left}",
             self.members
@@ -464,6 +490,7 @@ impl Assessment {
         );
         lines.extend(self.warnings());
         lines.push(judged(Group::new("would be done", "", self.ready())));
+
         let samples = self
             .items
             .iter()
@@ -473,6 +500,7 @@ impl Assessment {
             samples
                 .map(|item| Group::new("sample", format!("{}: {}", item.named, item.message), 1)),
         );
+
         lines
     }
 
@@ -495,6 +523,7 @@ impl Assessment {
             .statuses
             .iter()
             .map(|(what, count)| warning(what.clone(), count.unsigned_abs()));
+
         overridden
             .map(|line| Group { at_least, ..line })
             .chain(statuses)
@@ -509,11 +538,13 @@ fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'sta
     if item.ready(overrides) {
         return Vec::new();
     }
+
     let granted_by_yes: Vec<&'static str> = item
         .standing(overrides)
         .filter(|found| found.ask)
         .filter_map(|found| found.flag)
         .collect();
+
     if item.ready(&[overrides, &granted_by_yes].concat()) {
         granted_by_yes
     } else {
@@ -527,7 +558,9 @@ fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
     if kinds.is_empty() {
         return vec![Group::new("all", "", members)];
     }
+
     const BY: [&str; 4] = ["all", "table", "reason", "type"];
+
     let mut spans: BTreeMap<(usize, String), Span> = BTreeMap::new();
     for (kind, span) in kinds {
         let reason = kind
@@ -540,10 +573,12 @@ fn grouped(kinds: &Kinds, members: u64) -> Vec<Group> {
             reason.unwrap_or_default(),
             message_type,
         ];
+
         for key in values.into_iter().enumerate() {
             spans.entry(key).or_default().add(*span);
         }
     }
+
     let mut spans: Vec<((usize, String), Span)> = spans.into_iter().collect();
     spans.sort_by_key(|((by, _), span)| (*by, Reverse(span.count)));
     spans

@@ -20,6 +20,7 @@ impl Assessment {
             .map(|group| format!("{} {}", group.span.count, short_type(&group.value)))
             .collect();
         shorten(&mut types, |more| format!("{more} other types"));
+
         let tables: Vec<&str> = of("table").map(|group| group.value.as_str()).collect();
         let origin = (!tables.is_empty()).then(|| format!("from {}", tables.join(", ")));
         let streams = of("streams").map(|group| counted(group.span.count, "stream", "streams"));
@@ -35,10 +36,12 @@ impl Assessment {
             .map(|group| format!("{} {}", group.span.count, error(&group.value)))
             .collect();
         shorten(&mut errors, |more| format!("{more} other errors"));
+
         let lines = [types.join(", "), origin.join("; ")]
             .into_iter()
             .filter(|line| !line.is_empty())
             .chain(errors);
+
         lines
             .map(|line| truncate_width(&line, WIDTH).into_owned())
             .collect()
@@ -53,21 +56,25 @@ impl Assessment {
                 format!("{example}{}", flag.replace(" overrides", "")),
             )
         });
+
         let tried = self
             .tried
             .iter()
             .map(|(what, count)| (*count, what.clone()));
         let mut reasons: Vec<(u64, String)> = objections.chain(tried).collect();
         reasons.sort_by_key(|(count, _)| Reverse(*count));
+
         let mut lines = reasons
             .iter()
             .map(|(count, what)| format!("{count}: {what}"))
             .collect();
+
         if !all {
             shorten(&mut lines, |more| {
                 format!("{more} other reasons (use --dry-run --wide to see them)")
             });
         }
+
         lines
     }
 
@@ -92,6 +99,7 @@ impl Assessment {
             .into_iter()
             .collect();
         warnings.sort_by_key(|(_, (_, count))| Reverse(*count));
+
         let line = |(what, (at_least, count))| {
             format!("{at_least}{}: {what}", counted(count, "item", "items"))
         };
@@ -101,6 +109,7 @@ impl Assessment {
                 format!("{more} other warnings (use --dry-run --wide to see them)")
             });
         }
+
         lines
     }
 }

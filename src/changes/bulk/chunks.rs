@@ -45,6 +45,7 @@ pub async fn apply(
                 .await?
         }
     };
+
     let chunks = Chunks {
         verb,
         request,
@@ -54,6 +55,7 @@ pub async fn apply(
         .store
         .progress()
         .under_way(Some(Unfinished::Items(operation)));
+
     let tally = current_totals(context, operation).await?;
     let second = SecondConnection::default();
     let (first, more_warnings) = if verb.is_shared() && pace == Pace::default() {
@@ -70,6 +72,7 @@ pub async fn apply(
             Warnings::default(),
         )
     };
+
     let Ended {
         tally,
         mut warnings,
@@ -78,6 +81,7 @@ pub async fn apply(
     warnings.merge(more_warnings);
     context.store.progress().under_way(None);
     context.adopt_server_clock();
+
     let ended = context
         .store
         .read_bare(async |tx| results(tx, operation).await)
@@ -89,6 +93,7 @@ pub async fn apply(
         tally,
     };
     let reported = report_run(context, run, &warnings);
+
     if let Some(Stop { why, at_canary }) = stopped {
         let another = if at_canary {
             "   (starts with a new canary)"
@@ -96,6 +101,7 @@ pub async fn apply(
             ""
         };
         context.console.warn(&format!("stopped: {why}"));
+
         for (what, next, more) in [
             (
                 "details:",
@@ -114,6 +120,7 @@ pub async fn apply(
                 .note(&format!("{what}  {}{more}", next.line()));
         }
     }
+
     reported
 }
 
@@ -145,12 +152,14 @@ impl Chunks<'_> {
             found = Warnings::of(&outcomes);
             Ok(outcomes)
         };
+
         let chunk = store
             .chunk(self.request, &super::by(self.request), window, work)
             .await?;
         if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
             warnings.merge(found);
         }
+
         Ok(chunk)
     }
 }
@@ -180,6 +189,7 @@ async fn do_chunks(
     let progress = context.console.progress(request.action.name(), Some(all));
     let mut stopped = None;
     let mut on_locked = OnLocked::Defer;
+
     while tally.pending > 0 {
         let (size, below) = match pacer.next(context, chunks.size, tally).await? {
             Ok(next) => next,
@@ -188,6 +198,7 @@ async fn do_chunks(
                 break;
             }
         };
+
         match chunks
             .apply_next(
                 &mut context.store,
@@ -223,6 +234,7 @@ async fn do_chunks(
                         "another session is working on the remaining items",
                     ),
                 };
+
                 // A worker or another operator holds locks. A session that shares the operation may
                 // have finished it.
                 let now = current_totals(context, operation).await?;
@@ -239,11 +251,13 @@ async fn do_chunks(
                 }
             }
         }
+
         progress.set(all.saturating_sub(tally.pending));
         if let Some(refailed) = pacer.refailed {
             progress.say(&format!("{refailed} failed again"));
         }
     }
+
     Ok(Ended {
         tally,
         warnings,

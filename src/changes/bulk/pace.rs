@@ -105,12 +105,14 @@ impl PaceFlags {
             stop_on_refailure: self.stop_on_refailure.or(recorded.stop_on_refailure),
             new_canary: self.canary.is_some() && !self.no_canary,
         };
+
         if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !lets_run(action) {
             return Err(Error::usage(format!(
                 "'{}' doesn't run any messages, so a canary has nothing to test",
                 action.name()
             )));
         }
+
         Ok(pace)
     }
 
@@ -132,6 +134,7 @@ impl PaceFlags {
             ("--canary-wait", self.canary_wait.is_some()),
             ("--stop-on-refailure", self.stop_on_refailure.is_some()),
         ];
+
         flags
             .into_iter()
             .filter_map(|(flag, given)| given.then_some(flag))
@@ -144,6 +147,7 @@ impl PaceFlags {
         if !many || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
             return Ok(());
         }
+
         Err(Error::usage(format!(
             "in production, a replay of more than {CANARY_IN_PRODUCTION} messages needs a canary"
         ))
@@ -193,6 +197,7 @@ impl Pace {
                 .as_u64()
                 .and_then(|number| u32::try_from(number).ok())
         };
+
         Self {
             rate: number("rate"),
             max_waiting: number("max_waiting"),
@@ -295,6 +300,7 @@ impl Pacer {
         if let Some(stop) = self.drifted(context, tally).await? {
             return Ok(Err(stop));
         }
+
         let below = match self.run_canary(context).await? {
             Ok(below) => below,
             Err(stop) => {
@@ -304,13 +310,16 @@ impl Pacer {
                 }));
             }
         };
+
         if let Some(stop) = self.watch(context).await? {
             return Ok(Err(stop));
         }
+
         self.wait_for_backlog(context).await?;
         let Some(rate) = self.pace.rate else {
             return Ok(Ok((chunk, below)));
         };
+
         let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
         tokio::time::sleep(due.saturating_sub(self.begun.elapsed())).await;
         Ok(Ok((chunk.min(rate), below)))
@@ -325,6 +334,7 @@ impl Pacer {
         let (Some(most), operation) = (self.pace.max_drift, self.operation) else {
             return Ok(None);
         };
+
         let found = context
             .store
             .read_bare(async |tx| bulk::operation(tx, operation).await)
@@ -334,6 +344,7 @@ impl Pacer {
         let matched = tally.matched();
         let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
         let allowed = expected + matched as f64 * f64::from(most) / 100.0;
+
         Ok((not_done as f64 > allowed).then(|| {
             Stop::of(format!(
                 "{not_done} of {matched} items could not be changed (the plan expected \
@@ -354,6 +365,7 @@ impl Pacer {
                 .store
                 .read_bare(async |tx| bulk::canary(tx, operation, below).await)
                 .await?;
+
             if std::mem::take(&mut self.pace.new_canary) {
                 // After a takeover, the latest canary may be this run's own, so it still has to be
                 // judged.
@@ -361,13 +373,16 @@ impl Pacer {
                 self.repeats_canary = canary.passed;
                 continue;
             }
+
             if canary.passed && !self.repeats_canary {
                 self.passed = true;
                 break;
             }
+
             if canary.left_to_do > 0 {
                 return Ok(Ok(Some(0)));
             }
+
             // Skipped items prove nothing, so others take their place.
             let wanted = self.pace.canary.unwrap_or_default();
             let missing = i64::from(wanted).saturating_sub(canary.done);
@@ -376,6 +391,7 @@ impl Pacer {
             {
                 return Ok(Ok(Some(0)));
             }
+
             let became = context
                 .store
                 .read(async |tx| outcomes::of_operation(tx, operation, Some(below)).await)
@@ -386,6 +402,7 @@ impl Pacer {
                 .count();
             let waiting = became.iter().filter(|became| became.fate.waits()).count();
             self.refailed = Some(refailed);
+
             if let Some(stop) = self.too_many(refailed, became.len(), 1) {
                 let Some(first) = became
                     .first()
@@ -393,6 +410,7 @@ impl Pacer {
                 else {
                     return Ok(Err(stop));
                 };
+
                 self.below = first.ordinal;
                 context.console.note(&format!(
                     "canary: {refailed} of {} messages failed again last time; starting with \
@@ -401,6 +419,7 @@ impl Pacer {
                 ));
                 continue;
             }
+
             // Messages that were handed to the service run only when it gets to them.
             let handed_over = became
                 .iter()
@@ -411,6 +430,7 @@ impl Pacer {
             if handed_over > 0 && self.pace.canary_wait.is_none() {
                 wait = wait.max(longest_wait(handed_over) + CANARY_WAIT);
             }
+
             let begun = *since.get_or_insert_with(|| {
                 context.console.note(&format!(
                     "canary: running {} first; the rest follow once the canary is processed or \
@@ -420,6 +440,7 @@ impl Pacer {
                 ));
                 Clock::now()
             });
+
             if waiting == 0 {
                 context.console.note(&format!(
                     "canary: {refailed} of {} messages failed again; continuing with the rest",
@@ -436,6 +457,7 @@ impl Pacer {
                 tokio::time::sleep(POLL).await;
             }
         }
+
         Ok(Ok(None))
     }
 
@@ -446,12 +468,14 @@ impl Pacer {
         {
             return Ok(None);
         }
+
         let operation = self.operation;
         let begun = Clock::now();
         let became = context
             .store
             .read(async |tx| outcomes::of_operation(tx, operation, None).await)
             .await?;
+
         // The slower the check, the less often it runs.
         self.watched = Clock::now() + begun.elapsed() * 4;
         let refailed = became
@@ -460,6 +484,7 @@ impl Pacer {
             .count();
         let settled = became.iter().filter(|became| !became.fate.waits()).count();
         self.refailed = Some(refailed);
+
         let (refailed_before, settled_before) = *self.baseline.get_or_insert(if self.is_takeover {
             (0, 0)
         } else {
@@ -484,20 +509,24 @@ impl Pacer {
         let Some(most) = self.pace.max_waiting.map(i64::from) else {
             return Ok(());
         };
+
         loop {
             let waiting = context
                 .store
                 .read(async |tx| bulk::waiting(tx, most + 1).await)
                 .await?;
+
             if waiting <= most {
                 self.paused = false;
                 return Ok(());
             }
+
             if !std::mem::replace(&mut self.paused, true) {
                 context.console.note(&format!(
                     "paused: the service has more than {most} messages waiting"
                 ));
             }
+
             tokio::time::sleep(POLL).await;
         }
     }
@@ -528,6 +557,7 @@ mod tests {
                 .unwrap(),
             planned
         );
+
         let faster = PaceFlags {
             rate: Some(900),
             ..PaceFlags::default()
@@ -539,6 +569,7 @@ mod tests {
                 ..planned
             }
         );
+
         let without = PaceFlags {
             no_canary: true,
             ..PaceFlags::default()

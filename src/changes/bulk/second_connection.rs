@@ -51,12 +51,14 @@ impl SecondConnection {
         if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
             return warnings;
         }
+
         let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
         let mut window = Window {
             from,
             below: None,
             size: chunks.size,
         };
+
         while !self.stopped.get() {
             let begun = Instant::now();
             match chunks
@@ -66,9 +68,11 @@ impl SecondConnection {
                 Ok(Some(done)) => window.from = done.next,
                 Ok(None) | Err(_) => break,
             }
+
             self.chunk_done.notify_one();
             let worked = begun.elapsed();
             let lately = worked.max(IDLE_AFTER);
+
             // Leave most of the time to the service's workers. On two cores they would otherwise
             // lose a quarter of their throughput.
             if store
@@ -79,6 +83,7 @@ impl SecondConnection {
                 let _ = tokio::time::timeout(2 * worked, self.ended.notified()).await;
             }
         }
+
         store.close().await;
         warnings
     }

@@ -83,6 +83,7 @@ fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
     changed
         .clone()
         .for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
+
     match outcomes {
         // There is no need to say which item is meant.
         [_] => changed
@@ -103,17 +104,20 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
                 _ => console.warn(&line),
             }
         }
+
         warn_of_items(console, &assessment.items);
     } else {
         assessment
             .common()
             .iter()
             .for_each(|line| console.note(&format!("  {line}")));
+
         assessment
             .warning_lines(wide)
             .iter()
             .for_each(|line| console.warn(line));
     }
+
     console.note(&assessment.numbers(action.past()));
     if !lists_items(assessment, wide) {
         assessment
@@ -178,6 +182,7 @@ impl<'a> ItemReport<'a> {
         if one_by_one(context.console.layout(), named, settled.outcomes.len()) {
             return self.print(context);
         }
+
         let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
         let ended = group_outcomes(&settled.outcomes, is_for_people(context.console.layout()));
         let run = RunResults {
@@ -186,6 +191,7 @@ impl<'a> ItemReport<'a> {
             ended,
             tally: settled.tally(),
         };
+
         report_run(context, run, &Warnings::of(&settled.outcomes))
     }
 
@@ -204,6 +210,7 @@ impl<'a> ItemReport<'a> {
         let settled = &as_reported(settled);
         let touched =
             |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
+
         // The next command of a pipe must not act on what this one left alone.
         let only_touched = context.console.layout().format == Format::Ids;
         let shown = settled
@@ -216,12 +223,14 @@ impl<'a> ItemReport<'a> {
                 outcome: outcome.clone(),
             })
             .collect();
+
         // A change without items is not recorded, so it has no operation id.
         let recorded = (!settled.outcomes.is_empty()).then_some(settled.operation_id);
         let mut summary = Summary::new();
         if !is_preview {
             summary.insert("operation_id".to_owned(), json!(recorded));
         }
+
         summary.insert("action".to_owned(), json!(action.name()));
         summary.insert("overrides".to_owned(), json!(overrides));
         let tally = settled.tally();
@@ -231,19 +240,23 @@ impl<'a> ItemReport<'a> {
                 .into_iter()
                 .map(|(key, value)| (key.to_owned(), value)),
         );
+
         let written = context.console.emit(stage.kind(), &rows, None, &summary);
         if warn && context.console.layout().is_for_people() {
             warn_of_items(context.console, &settled.outcomes);
         }
+
         let subtotals = Subtotals::of(
             settled
                 .outcomes
                 .iter()
                 .map(|outcome| (outcome.code.as_deref(), 1)),
         );
+
         context
             .console
             .note(&totals(action.name(), tally, subtotals, is_preview));
+
         if is_preview {
             written?;
             return Ok(previewed(
@@ -253,9 +266,11 @@ impl<'a> ItemReport<'a> {
             )
             .into());
         }
+
         let Some(operation) = recorded else {
             return written.map(|()| ExitStatus::Ok.into());
         };
+
         follow_up(context.console, action, operation, changed);
         written.map_err(|error| unwritten(error, operation, changed))?;
         Ok(made(operation, changed))
@@ -276,6 +291,7 @@ fn unwritten(error: Error, operation: Uuid, tally: Tally) -> Error {
     } else {
         "nothing was changed"
     };
+
     error
         .with_message(format!("{what}, but the report could not be written"))
         .hint(format!(
@@ -316,6 +332,7 @@ pub(super) fn report_run(
         .filter(|ended| ended.result != ItemResult::Done.name())
         .cloned()
         .collect();
+
     let written = if for_people {
         Ok(())
     } else {
@@ -328,28 +345,33 @@ pub(super) fn report_run(
             Some(warnings),
         )
     };
+
     // Machine formats have the warnings in the summary.
     if context.console.layout().is_for_people() {
         warnings
             .lines()
             .for_each(|line| context.console.warn(&line));
     }
+
     context
         .console
         .note(&totals(action.name(), tally, subtotals, false));
     let Some(operation) = operation else {
         return written.map(|()| ExitStatus::Ok.into());
     };
+
     if for_people {
         left.iter()
             .for_each(|left| context.console.note(&format!("  {}", reason(left))));
     }
+
     if tally.skipped + tally.failed > 0 {
         let which = command!("audit show {operation} --result skipped,failed");
         context
             .console
             .note(&format!("  details: {}", which.line()));
     }
+
     follow_up(context.console, action, operation, changed);
     written.map_err(|error| unwritten(error, operation, changed))?;
     Ok(made(operation, changed))
@@ -386,6 +408,7 @@ fn count_handed_over_as_pending(ended: &mut [ResultGroup], tally: Tally) -> Tall
         ended.result = ItemResult::Pending.name().to_owned();
         handed_over += ended.count.unsigned_abs();
     }
+
     let handed_over = handed_over.min(tally.done);
     Tally {
         done: tally.done - handed_over,
@@ -417,8 +440,10 @@ fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
             .entry(key)
             .or_insert_with(|| (0, Example::new(&outcome.message)));
         *count += 1;
+
         example.add(&outcome.message);
     }
+
     let mut ended: Vec<ResultGroup> = alike
         .into_iter()
         .map(|((result, code, _), (count, example))| ResultGroup {
@@ -445,6 +470,7 @@ fn emit_ended(
         // Print the operation id only once.
         ended.truncate(1);
     }
+
     let for_people = context.console.layout().is_for_people();
     let rows = ended.into_iter().map(|ended| {
         let message = ended.example().map(|example| {
@@ -454,6 +480,7 @@ fn emit_ended(
                 example.text
             }
         });
+
         ResultRow {
             operation,
             ended: ResultGroup { message, ..ended },
@@ -463,12 +490,14 @@ fn emit_ended(
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(operation));
     summary.insert("action".to_owned(), json!(action));
+
     summary.extend(
         tally
             .fields()
             .into_iter()
             .map(|(key, value)| (key.to_owned(), value)),
     );
+
     summary.insert(
         "warnings".to_owned(),
         warnings.map_or(Value::Null, Warnings::value),
@@ -482,6 +511,7 @@ fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
         .iter()
         .filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND))
         .count() as u64;
+
     Previewed {
         ready,
         skipped: left.saturating_sub(unknown),

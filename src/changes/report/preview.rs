@@ -34,12 +34,14 @@ impl Preview<'_> {
             items,
             ..
         } = self.assessment;
+
         let layout = context.console.layout();
         let one_by_one = if is_for_people(layout) {
             lists_items(self.assessment, layout.wide)
         } else {
             self.named && items.len() as u64 == *members
         };
+
         if self.kept.is_none() && one_by_one {
             self.print_items(context)?;
         } else if is_for_people(layout) {
@@ -47,6 +49,7 @@ impl Preview<'_> {
         } else {
             self.print_groups(context)?;
         }
+
         let skipped = judged - self.assessment.ready();
         let conclusion =
             Conclusion::from(previewed(members.saturating_sub(skipped), skipped, items));
@@ -77,6 +80,7 @@ impl Preview<'_> {
             outcomes,
         };
         let report = ItemReport::new(self.action, Stage::Preview, &settled);
+
         ItemReport {
             overrides: self.overrides,
             ..report
@@ -93,6 +97,7 @@ impl Preview<'_> {
             .map(|line| format!("  {}\n", escape_terminal(line)))
             .collect();
         context.console.print(&text)?;
+
         let wide = context.console.layout().wide;
         self.assessment
             .warning_lines(wide)
@@ -103,6 +108,7 @@ impl Preview<'_> {
             .skip_reasons(wide)
             .iter()
             .for_each(|line| context.console.note(&format!("  {line}")));
+
         Ok(())
     }
 
@@ -114,6 +120,7 @@ impl Preview<'_> {
             kept,
             ..
         } = *self;
+
         // Print the operation id only once. A plan that is not kept has no id.
         let ids = context.console.layout().format == Format::Ids;
         let groups = assessment.groups().into_iter().take(if ids {
@@ -127,6 +134,7 @@ impl Preview<'_> {
                 group,
             })
             .collect();
+
         let mut summary = Summary::new();
         summary.insert("operation_id".to_owned(), json!(kept));
         summary.insert("action".to_owned(), json!(action.name()));
@@ -153,6 +161,7 @@ impl Preview<'_> {
         if self.digest.is_none() && !self.named && judged == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
+
         let left = match judged - assessment.ready() {
             0 => String::new(),
             left => format!(", {left} skipped"),
@@ -162,6 +171,7 @@ impl Preview<'_> {
         } else {
             String::new()
         };
+
         format!(
             "{action}: {members} matched, {} would be {past}{left}{so_far}",
             assessment.ready()

@@ -58,6 +58,7 @@ impl Change<'_> {
         } else {
             String::new()
         };
+
         Ok(Proposal {
             service,
             assessment: None,
@@ -82,6 +83,7 @@ impl Change<'_> {
             let expected = self.flags.expect;
             let assessment =
                 Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
+
             Ok(Proposal {
                 service: tx.capabilities().service.clone(),
                 assessment: Some(assessment),
@@ -108,20 +110,25 @@ impl Change<'_> {
             if count == 0 || !self.fits_one_transaction(count) {
                 return Ok(Next::Keep(proposal));
             }
+
             for claim in take_all(tx).await? {
                 shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
             }
+
             Ok(Next::Leave(proposal))
         };
+
         let begun = context
             .store
             .operate(&self.request, Mode::Apply, assess)
             .await?;
         drop(progress);
         context.adopt_server_clock();
+
         let Begun::Left(proposal) = begun else {
             return Ok(Confirmation::Deferred(Box::new(StoredPlan::of(begun)?)));
         };
+
         Ok(Confirmation::Given(Consent {
             shown: Some(shown),
             ..self.ask(context, &proposal)?
@@ -138,6 +145,7 @@ impl Change<'_> {
             ready: assessment.map_or(1, Assessment::with_a_yes),
             matched: assessment.map_or(1, |assessment| assessment.members),
         };
+
         let prompted = agree(context, &question, self.flags.yes, |console| {
             assessment
                 .into_iter()
@@ -148,16 +156,19 @@ impl Change<'_> {
             prompted,
             ..Consent::default()
         };
+
         if let Some(assessment) = assessment {
             consent
                 .overrides
                 .extend(assessment.by_a_yes.iter().filter(|_| prompted));
+
             let refused = assessment
                 .items
                 .iter()
                 .filter(|item| item.result != ItemResult::Done);
             consent.left_out = refused.cloned().collect();
         }
+
         if let Some(confirmed) = &self.confirmed {
             let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
             let unseen = self
@@ -165,6 +176,7 @@ impl Change<'_> {
                 .into_iter()
                 .flatten()
                 .filter(|id| !shown.contains(id));
+
             let left_out = |id: &Uuid| {
                 Outcome::new(
                     id.to_string(),
@@ -172,14 +184,17 @@ impl Change<'_> {
                     "it would not be changed",
                 )
             };
+
             consent.left_out = confirmed
                 .refused
                 .iter()
                 .chain(unseen)
                 .map(left_out)
                 .collect();
+
             consent.prompted = true;
         }
+
         Ok(consent)
     }
 }

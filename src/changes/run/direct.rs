@@ -85,6 +85,7 @@ impl Change<'_> {
                 .change_claims(tx, vec![Claim::named(ids)], OnLocked::Wait, consent, glass)
                 .await;
         }
+
         if let Some(shown) = &consent.shown {
             self.select(tx).await?;
             let mut claims = take_all(tx).await?;
@@ -92,10 +93,12 @@ impl Change<'_> {
                 let table = claim.table;
                 claim.retain(|id| shown.contains(&(table, id)));
             }
+
             return self
                 .change_claims(tx, claims, OnLocked::Refuse, consent, glass)
                 .await;
         }
+
         let count = self.select_expected(tx).await?;
         if !self.fits_one_transaction(count) {
             let options = JudgeOptions {
@@ -103,11 +106,13 @@ impl Change<'_> {
                 trial: &Trial::default(),
                 asked: false,
             };
+
             return self
                 .propose(tx, count, &options, progress)
                 .await
                 .map(Next::Keep);
         }
+
         let claims = take_all(tx).await?;
         self.change_claims(tx, claims, OnLocked::Defer, consent, glass)
             .await
@@ -126,6 +131,7 @@ impl Change<'_> {
         if glass == Glass::Broken {
             approvals::break_glass(tx).await?;
         }
+
         let expected = self.flags.expect.filter(|_| self.named.is_some());
         let terms = Terms {
             overrides: &consent.overrides,
@@ -134,16 +140,19 @@ impl Change<'_> {
         };
         let mut ordinals: Vec<i32> = Vec::new();
         let mut outcomes: Vec<Outcome> = Vec::new();
+
         for claim in claims {
             outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
             ordinals.extend(claim.ordinals);
         }
+
         if outcomes
             .iter()
             .any(|outcome| outcome.result == ItemResult::Pending)
         {
             return Ok(Next::Leave(T::default()));
         }
+
         outcomes.extend(self.chosen.malformed.iter().map(|word| malformed(word)));
         ordinals.extend(
             (0..)

@@ -93,6 +93,7 @@ pub async fn run(
     {
         return Err(agree::missing(change.action()));
     }
+
     change.count_no_ops(context).await?;
 
     requests::engine(context, async |context| {
@@ -131,6 +132,7 @@ impl<'a> Change<'a> {
             named: ids.chain(chosen.malformed.iter().cloned()).collect(),
             ..new_request(context, verb.action(), &reason(context, flags)?)?
         };
+
         let pace = bulk.pace.pace(verb.action(), &Value::Null);
         let confirmed = context.confirmed().cloned();
         Ok(Self {
@@ -168,10 +170,12 @@ impl<'a> Change<'a> {
             self.named.is_some(),
             !self.applies_now,
         )?;
+
         let Some(ids) = self.named else {
             pace.warn_of_unused(context.console);
             return Ok(());
         };
+
         let unused = bulk
             .pace
             .between_chunks()
@@ -181,6 +185,7 @@ impl<'a> Change<'a> {
             unused,
             "when the items are changed in a single transaction",
         );
+
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
         check_count(
@@ -189,6 +194,7 @@ impl<'a> Change<'a> {
             bulk.max_items,
             self.count_is_optional,
         )?;
+
         self.require_canary_choice(count)
     }
 
@@ -203,9 +209,11 @@ impl<'a> Change<'a> {
             .store
             .read(async |tx| count_no_ops(tx, members).await)
             .await?;
+
         for sentence in counts.sentences() {
             context.console.note(&sentence);
         }
+
         self.no_ops = counts.total();
         Ok(())
     }
@@ -226,10 +234,12 @@ impl<'a> Change<'a> {
         if self.needs_plan() {
             return self.apply_as_plan(context, None).await;
         }
+
         let consent = match self.confirm(context).await? {
             Confirmation::Given(consent) => consent,
             Confirmation::Deferred(plan) => return self.apply_plan(context, &plan, None).await,
         };
+
         match self.apply_directly(context, &consent).await? {
             Direct::Applied(settled) => self.report(context, &settled, &consent),
             Direct::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
@@ -276,10 +286,12 @@ impl<'a> Change<'a> {
             return Err(Error::usage(format!("'{word}' is not a valid id"))
                 .hint("all ids must be valid to plan them as one operation"));
         }
+
         if self.applies_now && self.action().changes_the_service() {
             // Fail before a plan is stored that could not be applied.
             tx.require_usable_schema().await?;
         }
+
         let count = choose(tx, &self.chosen.members, self.action()).await?;
         match &self.confirmed {
             Some(confirmed) => Ok(count - keep_members(tx, &confirmed.shown).await?),
@@ -314,6 +326,7 @@ impl<'a> Change<'a> {
         };
         let conclusion = report.print_or_summarize(context, self.named.is_some())?;
         let tally = settled.tally();
+
         Ok(conclusion.with_status(if tally.matched() > 0 {
             status(tally)
         } else {
@@ -329,6 +342,7 @@ impl<'a> Change<'a> {
             .filter(|&expected| expected > 0)
             .map(|_| "--expect");
         warn_of_unused(context.console, unused, "on an empty list of ids");
+
         let nothing = self.settled(Vec::new());
         let overrides = self.verb.overrides();
         let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
@@ -337,6 +351,7 @@ impl<'a> Change<'a> {
             ..report
         }
         .print(context)?;
+
         Ok(conclusion.with_status(context.status_of_list(0)))
     }
 

@@ -57,6 +57,7 @@ impl Change<'_> {
         let plan = self
             .store_plan(context, &overrides, &Trial::default())
             .await?;
+
         self.apply_plan(context, &plan, consent).await
     }
 
@@ -75,10 +76,12 @@ impl Change<'_> {
                 trial,
                 asked: false,
             };
+
             self.propose(tx, count, &options, &progress)
                 .await
                 .map(Next::Keep)
         };
+
         let mode = if self.flags.dry_run {
             Mode::DryRun
         } else {
@@ -103,6 +106,7 @@ impl Change<'_> {
             self.left_out
                 .set(drop_members(tx, &confirmed.refused).await?);
         }
+
         let count = count - self.left_out.get();
         if self.applies_now && count == 0 {
             return Ok(Proposal {
@@ -110,11 +114,13 @@ impl Change<'_> {
                 assessment: None,
             });
         }
+
         self.require_canary_choice(count)?;
         let canary = match self.pace.canary {
             Some(count) => choose_canary(tx, count).await?,
             None => 0,
         };
+
         // With `--yes` nothing is shown, so the items are judged only as a baseline for
         // `--max-drift`.
         let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
@@ -132,6 +138,7 @@ impl Change<'_> {
             assessment::resolve(tx, self.verb).await?;
             None
         };
+
         let warnings = assessment
             .iter()
             .flat_map(|assessment| assessment.warning_lines(true))
@@ -144,6 +151,7 @@ impl Change<'_> {
             }),
             json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
         ]));
+
         Ok(Proposal {
             service,
             assessment,
@@ -161,6 +169,7 @@ impl Change<'_> {
         context.adopt_server_clock();
         let request = &self.request;
         let by = bulk::by(&self.request);
+
         if plan.members == 0 {
             let consent = Consent {
                 overrides: self.verb.overrides(),
@@ -168,6 +177,7 @@ impl Change<'_> {
             };
             return self.report(context, &self.settled(Vec::new()), &consent);
         }
+
         if plan.awaits && !self.flags.break_glass {
             self.report_waiting(context, plan, consent).await?;
             return Err(approver::missing(
@@ -175,22 +185,26 @@ impl Change<'_> {
                 self.action().name(),
             ));
         }
+
         context
             .store
             .progress()
             .under_way(Some(Unfinished::Items(request.operation_id)));
+
         if consent.is_none()
             && let Err(declined) = self.ask(context, proposal)
         {
             context.store.cancel_operation(request, &by).await?;
             return Err(declined);
         }
+
         if plan.awaits {
             context.store.break_glass(request, &by).await?;
         }
         if self.bulk.reserve {
             bulk::reserve(context, request).await?;
         }
+
         bulk::apply(context, self.verb, request, self.bulk.chunk, self.pace).await
     }
 
@@ -208,6 +222,7 @@ impl Change<'_> {
                 pending: plan.members.unsigned_abs(),
                 ..Tally::default()
             };
+
             return report::report_recorded(
                 context,
                 self.request.operation_id,
@@ -216,6 +231,7 @@ impl Change<'_> {
             )
             .await;
         };
+
         let waiting = self.settled(ids.iter().map(approver::waiting).collect());
         let report = ItemReport::new(self.action(), Stage::Result, &waiting);
         ItemReport {

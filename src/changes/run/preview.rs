@@ -37,6 +37,7 @@ impl Change<'_> {
                 Err(error) => return Err(error),
             },
         };
+
         context.adopt_server_clock();
         let assessment = proposal
             .assessment
@@ -50,6 +51,7 @@ impl Change<'_> {
                 bulk::reserve(context, &self.request).await?
             }
         }
+
         let preview = Preview {
             action: self.action(),
             assessment: &assessment,
@@ -59,18 +61,21 @@ impl Change<'_> {
             kept: kept.then_some(self.request.operation_id),
         };
         let conclusion = preview.print(context)?;
+
         if kept {
             self.print_how_to_apply(context, awaits);
         } else {
             trial.print_why_plan_only(context.console);
             self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
         }
+
         if context.is_requester() {
             context.console.note(
                 "Requesters can't do a trial run. The runner decides whether the change needs \
                  approval.",
             );
         }
+
         Ok(conclusion)
     }
 
@@ -84,6 +89,7 @@ impl Change<'_> {
         } else {
             format!("Apply it with {}", command!("operation apply {operation}"))
         };
+
         context
             .console
             .note(&format!("The plan was saved but not applied yet. {next}"));
@@ -118,6 +124,7 @@ impl Change<'_> {
             if count > trial::ITEMS as u64 {
                 return Ok(Next::Leave(trial::NotTried::TooMany));
             }
+
             let (claims, on_locked) = match self.named {
                 Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
                 None => (take_all(tx).await?, OnLocked::Defer),
@@ -125,6 +132,7 @@ impl Change<'_> {
             self.change_claims(tx, claims, on_locked, &consent, glass)
                 .await
         };
+
         context
             .store
             .operate(&self.request, Mode::DryRun, attempt)
@@ -145,6 +153,7 @@ impl Change<'_> {
             || self.bulk.max_items.is_some();
         let mut approval = approval(context.console, count, counted);
         approval.retain(|flag| flag != "--yes" || !self.flags.yes);
+
         if self.production
             && self
                 .bulk
@@ -154,6 +163,7 @@ impl Change<'_> {
         {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
+
         let also = if awaits && !self.flags.break_glass {
             &[approver::NEEDED][..]
         } else {
@@ -172,15 +182,18 @@ impl Change<'_> {
         let Some(assessment) = counted else {
             return Err(refusal);
         };
+
         context.adopt_server_clock();
         self.check_matches(assessment.members, true)?;
         let cause = refusal.with_causes();
         context.console.note(&format!(
             "this dry run shows only read-only counts, because creating the plan failed: {cause}"
         ));
+
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
+
         let action = self.action();
         let overrides = &self.verb.overrides();
         let preview = Preview {
@@ -195,6 +208,7 @@ impl Change<'_> {
         context
             .console
             .note(&format!("{DRY}; the real run would be refused: {refusal}"));
+
         Ok(conclusion)
     }
 }

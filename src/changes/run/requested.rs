@@ -31,6 +31,7 @@ impl Change<'_> {
             Members::DoneBy { operation, .. } => additions.undoes = Some(*operation),
             _ => {}
         }
+
         if self.applies_now {
             let (proposal, shown) = match self.named {
                 _ if self.flags.yes || !context.console.interactive() => {
@@ -43,12 +44,14 @@ impl Change<'_> {
                 None => self.assess_matches(context).await?,
             };
             additions.overrides = self.ask(context, &proposal)?.overrides;
+
             additions.confirmed = proposal.assessment.map(|assessment| Confirmed {
                 shown,
                 refused: assessment.refused,
                 revision: None,
             });
         }
+
         requests::submit(context, &self.request, additions).await
     }
 
@@ -62,10 +65,12 @@ impl Change<'_> {
         if left_out == 0 {
             return conclusion;
         }
+
         context.console.note(&format!(
             "excluded {} marked as skipped in the preview",
             counted(left_out, "item", "items")
         ));
+
         match (conclusion.status, conclusion.made) {
             (ExitStatus::Ok, Some(_)) => conclusion.with_status(ExitStatus::Partial),
             (ExitStatus::Ok, None) => conclusion.with_status(ExitStatus::Conflict),
@@ -90,6 +95,7 @@ impl Change<'_> {
                 .collect();
             self.check_matches(ids.len() as u64, self.count_is_optional)?;
             self.require_canary_choice(ids.len() as u64)?;
+
             let options = JudgeOptions {
                 overrides: &overrides,
                 trial: &trial,
@@ -98,6 +104,7 @@ impl Change<'_> {
             let assessment =
                 Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress)
                     .await?;
+
             Ok((
                 Proposal {
                     service: tx.capabilities().service.clone(),

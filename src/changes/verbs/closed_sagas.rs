@@ -50,12 +50,14 @@ impl ClosedSagas {
         if letters.is_empty() {
             return Ok(());
         }
+
         let definitions = if self.included {
             self.definitions.shown()
         } else {
             self.definitions
                 .known("which sagas have ended (their messages must not run again)")?
         };
+
         let sought = Sought {
             configured: &definitions.value,
             library: self.library,
@@ -68,6 +70,7 @@ impl ClosedSagas {
                 sagas.add_to(item);
             }
         }
+
         Ok(())
     }
 }

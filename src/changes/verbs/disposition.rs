@@ -54,6 +54,7 @@ impl Author {
             .ticket
             .map(|ticket| format!(" [{ticket}]"))
             .unwrap_or_default();
+
         Self::with_text(
             context,
             format!("{}: {}{ticket}", action.name(), reason.reason),
@@ -95,16 +96,19 @@ pub async fn find(
     let others = other_ids::find(tx, &missing).await?;
     let mut seen = BTreeSet::new();
     let mut planned = Vec::with_capacity(ids.len());
+
     for &id in ids {
         let mut item = match found.remove(&id) {
             Some(named) => choose(id, named, tx.capabilities().recovery()),
             None => Planned::unknown(id, not_found(id, others.get(&id))),
         };
+
         if let Some(letter) = item.facts.as_ref().map(|found| &found.letter) {
             if !seen.insert(letter.dead_letter_id) {
                 let message = format!("dead letter {} is specified twice", letter.dead_letter_id);
                 item.objections.push(Objection::new("duplicate", message));
             }
+
             if is_recovered(letter) && !recovered {
                 item.objections
                     .push(Objection::new("recovered", "it has already been recovered"));
@@ -112,9 +116,11 @@ pub async fn find(
         }
         planned.push(item);
     }
+
     if !recovered {
         object_to_linked(tx, &mut planned).await?;
     }
+
     Ok(planned)
 }
 
@@ -131,6 +137,7 @@ async fn object_to_linked(
         let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
             continue;
         };
+
         if back.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
@@ -141,6 +148,7 @@ async fn object_to_linked(
             item.objections.push(Objection::new("in-queue", message));
         }
     }
+
     Ok(())
 }
 
@@ -175,10 +183,12 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
         return unreadable(id, odd);
     }
+
     let mut found = named.found;
     if recovery.follows_message {
         leave_out_settled(&mut found);
     }
+
     let open: Vec<&DeadLetter> = found
         .iter()
         .map(|found| &found.letter)
@@ -192,6 +202,7 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
             format!("{} ({table}, {status})", letter.dead_letter_id)
         })
         .collect();
+
     let open = open.first().map(|letter| letter.dead_letter_id);
     if candidates.len() > 1 {
         let candidates = candidates.join(", ");
@@ -200,12 +211,14 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
             format!("the message has several dead letters; specify one of: {candidates}"),
         );
     }
+
     let position = found
         .iter()
         .position(|found| Some(found.letter.dead_letter_id) == open)
         .unwrap_or(0);
     let chosen = found.swap_remove(position);
     let letter = &chosen.letter;
+
     Planned {
         named: id,
         target: Some(Target {
@@ -252,6 +265,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
         .filter(is_locked)
         .map(|item| item.named)
         .collect();
+
     Ok(Locks::new(rows, found))
 }
 
@@ -298,6 +312,7 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
         Decision::Recover => RecoveryStatus::PENDING,
     };
     check(tx, items, &changed).await?;
+
     Ok(outcomes(items, &changed, |_| (status, disposition)))
 }
 
@@ -315,6 +330,7 @@ pub(super) async fn sweep(
         .collect();
     let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
     check(tx, items, &changed).await?;
+
     Ok(outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
     }))
@@ -337,6 +353,7 @@ pub(super) async fn release_cohort(
         .collect();
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     check(tx, items, &changed).await?;
+
     Ok(outcomes(items, &changed, |letter| {
         (RecoveryStatus::PENDING, letter.disposition)
     }))
@@ -355,6 +372,7 @@ pub async fn note(
         .collect();
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     check(tx, items, &changed).await?;
+
     Ok(outcomes(items, &changed, |letter| {
         (letter.recovery_status, letter.disposition)
     }))
@@ -370,6 +388,7 @@ pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>
             Some((ordinal, target.dead_letter_id?, target.source_table.clone()))
         })
         .collect();
+
     images::of_dead_letters(tx, &rows).await
 }
 
@@ -395,10 +414,12 @@ fn outcomes<F: AsRef<ResolvedLetter>>(
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
             return moved(item);
         };
+
         let letter = &found.letter;
         let Some(left) = changed.get(&letter.dead_letter_id) else {
             return moved(item);
         };
+
         let (status, disposition) = now(letter);
         let after = json!({
             "status": status.to_string(),
@@ -412,7 +433,9 @@ fn outcomes<F: AsRef<ResolvedLetter>>(
                 "next_recovery_at": letter.next_recovery_at,
             },
         });
+
         done(item, item.effect.clone(), after)
     };
+
     items.iter().map(|(_, item)| outcome(item)).collect()
 }

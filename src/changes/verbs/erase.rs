@@ -32,11 +32,13 @@ impl Verb for Erasing {
              the audit log"
                 .to_owned(),
         ];
+
         if tx.capabilities().dead_letters_left_in_public {
             warnings.push(
                 "old copies of dead letters in public.wh_dead_letters are not deleted".to_owned(),
             );
         }
+
         let plan = |&stream: &Uuid| {
             let left = purged.iter().find(|left| left.stream_id == stream);
             let objection = match left {
@@ -55,12 +57,14 @@ impl Verb for Erasing {
                 )),
                 Some(_) => None,
             };
+
             let target = Target {
                 source_table: "stream".to_owned(),
                 message_id: stream,
                 dead_letter_id: None,
                 stream_id: Some(stream),
             };
+
             Planned {
                 named: stream,
                 target: Some(target),
@@ -76,6 +80,7 @@ impl Verb for Erasing {
                 facts: Some(()),
             }
         };
+
         Ok(ids.iter().map(plan).collect())
     }
 
@@ -103,6 +108,7 @@ impl Verb for Erasing {
                 json!({"dead_letters": letters, "saved_rows": rows}),
             )
         };
+
         Ok(items.iter().map(outcome).collect())
     }
 }

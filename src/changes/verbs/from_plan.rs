@@ -43,6 +43,7 @@ pub async fn from_plan(
     let handover = Handover::recorded(plan, &context.settings);
     let retention = RetentionFlag::recorded(plan);
     let rerun = RerunGuard::recorded(plan);
+
     Ok(match request.action {
         Action::Promote => Box::new(Promoting::new(
             author,

@@ -46,9 +46,11 @@ impl Verb for GivingUp {
         let mut planned = disposition::find(tx, ids, false).await?;
         handover::warn(tx, &mut planned).await?;
         others::warn(tx, &mut planned).await?;
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
+
             // An operator may still give up a dead letter that the service gave up. Doing so also
             // keeps the service's campaigns away from it.
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
@@ -57,8 +59,10 @@ impl Verb for GivingUp {
                 item.objections
                     .push(Objection::new("given-up", "it has already been given up"));
             }
+
             item.effect = "given up; its message will not be retried".to_owned();
         }
+
         Ok(planned)
     }
 

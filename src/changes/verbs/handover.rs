@@ -102,25 +102,30 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         .collect();
     let back = dead_letters::back_in_work(tx, &ids).await?;
     let before = dead_letters::requeued_before(tx, &ids).await?;
+
     for item in planned {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
             continue;
         };
+
         let letter = &found.letter;
         let owner = owners.get(&letter.dead_letter_id);
         item.objections
             .extend(owner.and_then(|candidate| not_ours(candidate, several)));
+
         match back.get(&letter.dead_letter_id) {
             Some(RowInWork::Live) => item.objections.push(already_back(letter)),
             Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
             None => {}
         }
+
         let never_ran = evidence
             .get(&letter.dead_letter_id)
             .is_some_and(|known| known.completed == Some(false));
         if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections.push(has_run(replay_table(letter)));
         }
+
         let rival = owners.values().find_map(|other| runs_from(letter, other));
         item.objections
             .extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
@@ -130,8 +135,10 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
                 .find(|odd| odd.source_id == letter.source_id)
                 .map(unknown_rival),
         );
+
         item.objections.extend(at_most_once(found));
     }
+
     Ok(())
 }
 
@@ -180,6 +187,7 @@ fn newer_in_batch(
         let died_later = other.chronological_key() > letter.chronological_key();
         same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
     };
+
     let ours = owners
         .values()
         .filter(|other| other.owner != Owner::Foreign);
@@ -191,6 +199,7 @@ fn newer_in_batch(
         "this change includes a newer dead letter ({newer}) for the same message, which would run \
          twice"
     );
+
     Some(Objection::new("other-incarnation", message))
 }
 
@@ -222,6 +231,7 @@ pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
             continue;
         };
+
         // The warnings suggest a replay, which is no help if an objection cannot be overridden.
         if item
             .objections
@@ -246,11 +256,13 @@ pub async fn check_deletion(
         let Some(candidate) = owners.get(&found.letter.dead_letter_id) else {
             continue;
         };
+
         item.objections.extend(not_ours(candidate, several));
         let needed = owners.values().find(|other| {
             unrecovered(&other.letter)
                 && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
         });
+
         item.objections.extend(needed.map(|other| {
             let message = format!(
                 "another dead letter ({}) relies on it as proof that the message ran; delete that \
@@ -260,6 +272,7 @@ pub async fn check_deletion(
             Objection::new("still-needed", message)
         }));
     }
+
     Ok(())
 }
 
@@ -301,6 +314,7 @@ async fn owners<F: AsRef<ResolvedLetter>>(
         ids => replay_owners::find(tx, ids).await?,
     };
     let by_id = |candidate: Candidate| (candidate.letter.dead_letter_id, candidate);
+
     Ok((
         found.candidates.into_iter().map(by_id).collect(),
         found.unreadable,
@@ -350,6 +364,7 @@ fn consequences(
         // The risk comes first, because a summary shows only a few warnings.
         PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
     }
+
     if rules.follows_message && found.parked {
         sentences.push(format!(
             "it will still be parked when it is requeued, and will block the messages behind it \
@@ -357,6 +372,7 @@ fn consequences(
             command!("unpark {}", letter.source_id)
         ));
     }
+
     sentences
 }
 

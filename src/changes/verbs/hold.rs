@@ -63,6 +63,7 @@ impl Verb for Holding {
         } else {
             NoOp::HeldByOperator
         };
+
         selected
             .without(NoOp::closed(self.guard.override_disposition))
             .without([held])
@@ -76,6 +77,7 @@ impl Verb for Holding {
         let stays_held = tx.capabilities().recovery().sweep_keeps_held;
         let mut planned = disposition::find(tx, ids, false).await?;
         others::warn(tx, &mut planned).await?;
+
         let held = |letter: &DeadLetter| {
             letter.recovery_status == RecoveryStatus::HELD
                 && letter.disposition == self.disposition()
@@ -88,14 +90,17 @@ impl Verb for Holding {
             .map(|letter| letter.dead_letter_id)
             .collect();
         let reserved = reserved(tx, &all_held).await?;
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
+
             if held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections
                     .push(Objection::new("held", "it is already held"));
             }
+
             item.effect = match (self.options.until_deploy, stays_held) {
                 (false, _) => "held until an operator decides, even after a deploy",
                 (true, false) => {
@@ -104,6 +109,7 @@ impl Verb for Holding {
                 (true, true) => "held; the service will not recover it, even after a deploy",
             }
             .to_owned();
+
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
                     "this service doesn't release held dead letters on deploy, so it stays held \
@@ -112,11 +118,13 @@ impl Verb for Holding {
                 );
             }
         }
+
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
             self.handover
                 .check(tx, &mut planned, Requeue::AtNextScan)
                 .await?;
+
             if !stays_held {
                 handover::warn_of_consequences(
                     tx.capabilities().recovery(),
@@ -127,6 +135,7 @@ impl Verb for Holding {
         } else {
             handover::warn(tx, &mut planned).await?;
         }
+
         Ok(planned)
     }
 

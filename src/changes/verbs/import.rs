@@ -51,12 +51,14 @@ pub async fn importing(
         as_they_were,
         content,
     } = recorded::options(parameters)?;
+
     if name == "-" && context.console.on_terminal() {
         return Err(Error::usage(
             "this import was planned from standard input and needs the same input again",
         )
         .hint("run the command again with `< FILE`"));
     }
+
     let file = import_file::open(&name, context.console).map_err(|error| {
         error
             .hint("move the file back to where it was when the import was planned")
@@ -66,12 +68,14 @@ pub async fn importing(
             ))
     })?;
     let (lines, _) = scan(context, &name, file).await?;
+
     if content != lines.digest() {
         let what = import_file::display_name(&name);
         return Err(Error::conflict(format!(
             "{what} differs from the file used for the plan; nothing was changed"
         )));
     }
+
     Ok(Importing {
         lines,
         name,
@@ -119,6 +123,7 @@ impl Importing {
         if ids.is_empty() {
             return Ok(());
         }
+
         let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
         for item in planned {
             let known = evidence.get(&item.named);
@@ -128,6 +133,7 @@ impl Importing {
                     .flat_map(|known| objections(known, Route::Recovery)),
             );
         }
+
         Ok(())
     }
 
@@ -143,11 +149,13 @@ impl Importing {
                 return item;
             }
         };
+
         let mut objections = Vec::new();
         if SourceTable::from_wh_name(&arrival.source_table).is_none() {
             let unknown = format!("unknown source table '{}'", arrival.source_table);
             objections.push(Objection::new("unknown-table", unknown));
         }
+
         match (arrival.there, arrival.same) {
             (true, true) => objections.push(Objection::new(
                 "already-there",
@@ -159,6 +167,7 @@ impl Importing {
             )),
             _ => {}
         }
+
         let mut warnings = Vec::new();
         let effect = match (arrival.open, self.as_they_were) {
             (true, false) => "added and held",
@@ -168,6 +177,7 @@ impl Importing {
             }
             (false, _) => "added unchanged (recovered or given up)",
         };
+
         Planned {
             named: id,
             target: Some(Target {
@@ -213,6 +223,7 @@ impl Verb for Importing {
                 .map(|(id, arrival)| self.judge(*id, arrival))
                 .collect();
             self.check_rerun(tx, &mut items).await?;
+
             planned.append(&mut items);
         }
         Ok(planned)
@@ -240,12 +251,15 @@ impl Verb for Importing {
                 .collect();
             let hold = !self.as_they_were;
             let entry = self.author.entry();
+
             came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }
+
         let outcome = |item: &Planned<Arrival>| {
             if let Some(after) = came.get(&item.named) {
                 return done(item, item.effect.clone(), after.clone());
             }
+
             Outcome {
                 code: Some("already-there".to_owned()),
                 message:
@@ -255,6 +269,7 @@ impl Verb for Importing {
                 ..moved(item)
             }
         };
+
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }

@@ -25,6 +25,7 @@ pub async fn check_values(
     let progress = context
         .console
         .progress("checking dead letters", Some(ids.len() as u64));
+
     for batch in ids.chunks(BATCH_LINES).flat_map(|ids| file.portions(ids)) {
         let lines = file.lines(batch)?;
         let check = async |tx: &mut ReadTx<'_>| {
@@ -41,6 +42,7 @@ pub async fn check_values(
             Ok(bad)
         };
         context.store.read(check).await?.refuse(name)?;
+
         progress.add(batch.len() as u64);
     }
     Ok(())

@@ -33,12 +33,14 @@ impl CsvColumns {
                 .iter()
                 .find(|column| same_name(&column.name, name))
                 .cloned();
+
             column.unwrap_or_else(|| ColumnName {
                 name: name.clone(),
                 ..ColumnName::default()
             })
         };
         let columns = heading.names().iter().map(of).collect();
+
         Ok(Self { heading, columns })
     }
 
@@ -47,6 +49,7 @@ impl CsvColumns {
         let Some(fields) = self.heading.fields(records::text(record)?)? else {
             return Ok(None);
         };
+
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
         for (column, field) in self.columns.iter().zip(fields) {
             let value = RawValue::from_string(self.value(column, field))
@@ -55,6 +58,7 @@ impl CsvColumns {
                 return Err(LineError::with(&column.name, "appears twice in the header"));
             }
         }
+
         serde_json::to_string(&line)
             .map(Some)
             .map_err(|error| error.to_string().into())

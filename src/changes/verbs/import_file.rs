@@ -107,6 +107,7 @@ impl BadLines {
             "{} has {lines}; nothing was changed",
             display_name(name)
         ));
+
         Err(self.listed.into_iter().fold(error, Error::hint))
     }
 }
@@ -144,12 +145,14 @@ fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
         }),
     }
     .map_err(failure)?;
+
     let mut head = Vec::new();
     let read = (&file)
         .take(4)
         .read_to_end(&mut head)
         .and_then(|_| file.rewind());
     read.map_err(failure)?;
+
     match Encoding::of(&head) {
         Ok(Encoding::Utf8) => Ok(file),
         _ => utf8(file)
@@ -170,8 +173,10 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     options.read(true).write(true).create_new(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+
     let mut file = options.open(&path)?;
     fs::remove_file(&path)?;
+
     // Input without line ends must not fill the disk. UTF-16 takes twice the space.
     let mut chunk = vec![0; BUFFER_BYTES];
     let mut line_bytes = 0;
@@ -183,12 +188,14 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
             Err(error) => return Err(error),
         };
         file.write_all(read)?;
+
         line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') {
             0
         } else {
             line_bytes + read.len()
         };
     }
+
     Err(io::Error::other(exceeded("a line", MESSAGE_BYTES)))
 }
 
@@ -241,6 +248,7 @@ impl ImportFile {
             }
             Some(_) => Some(CsvColumns::find(&mut records, &known)?),
         };
+
         while match &columns {
             Some(_) => records.next_record()?,
             None => records.next_line()?,
@@ -256,6 +264,7 @@ impl ImportFile {
                     .map(|text| Some(Cow::Borrowed(text)))
                     .map_err(LineError::from),
             };
+
             let found = match json {
                 Ok(Some(json)) => {
                     id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?
@@ -263,6 +272,7 @@ impl ImportFile {
                 Ok(None) => continue,
                 Err(why) => Err(why),
             };
+
             match found {
                 Ok(id) => {
                     ids.push(id);
@@ -276,12 +286,14 @@ impl ImportFile {
                 }
                 Err(why) => wrong.add(line, why),
             }
+
             if start - yielded_at >= BYTES_PER_YIELD {
                 yielded_at = start;
                 progress.set(ids.len() as u64);
                 tokio::task::yield_now().await;
             }
         }
+
         drop(records);
         places.sort_by_key(|place| place.id);
         for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
@@ -294,12 +306,14 @@ impl ImportFile {
                 .into(),
             );
         }
+
         wrong.refuse(name)?;
         let digest = content
             .finalize()
             .iter()
             .map(|byte| format!("{byte:02x}"))
             .collect();
+
         Ok((
             Self {
                 file: RefCell::new(file),
@@ -323,6 +337,7 @@ impl ImportFile {
                 "the file changed while it was being read",
             )
         };
+
         let &LinePosition {
             start,
             length,
@@ -334,9 +349,11 @@ impl ImportFile {
         file.seek(SeekFrom::Start(start))
             .and_then(|_| file.read_exact(&mut bytes))
             .map_err(|error| changed().because(error))?;
+
         if checksum(&bytes) != scanned {
             return Err(changed());
         }
+
         match &self.columns {
             Some(columns) => columns.json(&bytes).ok().flatten().ok_or_else(changed),
             None => String::from_utf8(bytes).map_err(|error| changed().because(error)),
@@ -393,6 +410,7 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
         Ok(fields) => fields,
         Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
     };
+
     // Optional columns that the service has added since the export may be missing.
     if let Some(missing) = columns
         .iter()
@@ -400,16 +418,19 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
     {
         return Err(format!("missing column {}", missing.name));
     }
+
     if let Some(unknown) = fields
         .keys()
         .find(|name| !columns.iter().any(|column| column.name == **name))
     {
         return Err(format!("the table has no column {unknown}"));
     }
+
     for column in columns {
         let Some(value) = fields.get(&column.name).map(|value| value.get()) else {
             continue;
         };
+
         if value == "null" {
             if column.required {
                 return Ok(Err(LineError::with(&column.name, "must not be null")));
@@ -421,6 +442,7 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
             }
         }
     }
+
     let id = fields.get("dead_letter_id").map_or("", |id| id.get());
     Ok(serde_json::from_str(id)
         .map_err(|_| LineError::with("dead_letter_id", format!("{id} is not a valid id"))))

@@ -59,6 +59,7 @@ impl Verb for Noting {
                 );
             }
         }
+
         Ok(planned)
     }
 

@@ -25,6 +25,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
     let messages: Vec<Uuid> = messages.into_iter().collect();
     let recovery = tx.capabilities().recovery();
     let known = dead_letters::named(tx, &messages).await?;
+
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
             continue;
@@ -32,6 +33,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
         let Some(known) = known.get(&letter.source_id) else {
             continue;
         };
+
         let others = known.found.iter().map(|found| &found.letter);
         let comes_back = |other: &&DeadLetter| {
             other.source_id == letter.source_id
@@ -39,6 +41,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
                 && replay_table(other) == replay_table(letter)
                 && other.next(recovery).comes_back()
         };
+
         let warnings = others.filter(comes_back).map(|other| {
             format!(
                 "the service {} requeue the message from its other dead letter {}",
@@ -46,6 +49,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
                 other.dead_letter_id
             )
         });
+
         let odd = known.unreadable.iter().map(|odd| {
             format!(
                 "the service may requeue the message from its other dead letter {}",
@@ -54,5 +58,6 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
         });
         item.warnings.extend(warnings.chain(odd));
     }
+
     Ok(())
 }

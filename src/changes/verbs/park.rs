@@ -119,20 +119,24 @@ impl Verb for Parking {
         let until = self.until();
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
         self.lines.look(tx, &planned).await?;
+
         let retention = retention::of(tx, &planned).await?;
         let now = tx.now();
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;
             };
+
             item.effect = match until {
                 Instant::Infinity => "parked; it will not run until it is unparked".to_owned(),
                 time => format!("parked until {}", time.rfc3339()),
             };
+
             if row.parked() && until == Instant::Infinity {
                 item.objections
                     .push(Objection::new("parked", "it is already parked"));
             }
+
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be
             // under a lease.
             let kept =
@@ -140,10 +144,12 @@ impl Verb for Parking {
             if until != Instant::Infinity && kept {
                 item.objections.extend(work::at_most_once(row));
             }
+
             item.objections
                 .extend(work::state_missing(row, self.guards.table()));
             item.objections.extend(work::coalescing(row));
             item.warnings.extend(self.lines.freezes(row));
+
             if let Some(fate) = cap::fate_while_parked(row, tx.capabilities()) {
                 let promote = work::instead("promote", row.message_id, self.guards.table());
                 let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
@@ -155,8 +161,10 @@ impl Verb for Parking {
             {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
+
             retention::check(item, Some(until), retention, now, self.guards.table());
         }
+
         Ok(planned)
     }
 

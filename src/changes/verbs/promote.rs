@@ -83,6 +83,7 @@ impl Promoting {
             .generation
             .clone()
             .map_or_else(OnceCell::new, OnceCell::from);
+
         Self {
             author,
             options,
@@ -127,6 +128,7 @@ impl Promoting {
             Fate::GiveUp => "given up",
             Fate::Service => "left for the service to recover",
         };
+
         format!(
             "{fate} as {}, generation {}; {}",
             self.reason(row),
@@ -153,12 +155,14 @@ impl Promoting {
                 .collect(),
         };
         images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
+
         let others = linked::look(tx, &change.ids).await?;
         moved.others.extend(
             others
                 .into_iter()
                 .filter_map(|other| Some((message_of(&other)?, other))),
         );
+
         let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
         moved.progress.read(tx, events).await?;
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
@@ -174,16 +178,19 @@ impl Promoting {
                 .filter_map(|row| letters.get_key_value(&row.message_id)),
         );
         moved.refused.extend(refused);
+
         let freed: Vec<Option<Uuid>> = done
             .iter()
             .filter(|row| row.can_have_followers())
             .map(|row| row.stream_id)
             .collect();
+
         if !freed.is_empty() {
             moved
                 .notified
                 .insert(table, notify::work(tx, table, &freed).await?);
         }
+
         Ok(())
     }
 }
@@ -206,6 +213,7 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
             quoted(&tx.capabilities().service)
         ),
     };
+
     Ok(Error::usage(
         "can't determine the service's generation because no dead letter records it yet",
     )
@@ -229,6 +237,7 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
         Some(time) if planned => format!("it is scheduled for {}", time.rfc3339()),
         _ => return None,
     };
+
     Some(match row.at_most_once {
         Some(_) => {
             format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`")
@@ -248,6 +257,7 @@ fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: 
         let Some(stream) = row.stream_id else {
             continue;
         };
+
         let queue = (row.table, stream, row.perspective_name.clone());
 
         if !item.ready(overrides) {
@@ -267,6 +277,7 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
     if row.table != WorkTable::Perspective {
         return None;
     }
+
     match (
         row.stream_id.filter(|stream| !stream.is_nil()),
         row.event_id,
@@ -329,6 +340,7 @@ impl Verb for Promoting {
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
         work::warn_about_parked(tx, &mut planned).await?;
         self.lines.look(tx, &planned).await?;
+
         let ids: Vec<Uuid> = work::rows(planned.iter())
             .map(|row| row.message_id)
             .collect();
@@ -337,6 +349,7 @@ impl Verb for Promoting {
             self.find_generation(tx).await?;
             earlier = dead_letters::named(tx, &ids).await?;
         }
+
         let events: Vec<Uuid> = work::rows(planned.iter())
             .filter_map(|row| row.event_id)
             .collect();
@@ -346,6 +359,7 @@ impl Verb for Promoting {
             let Some(row) = item.facts.as_ref() else {
                 continue;
             };
+
             let comes_back = |found: &&ResolvedLetter| {
                 let letter = &found.letter;
                 let source = SourceTable::from_wh_name(&letter.source_table);
@@ -353,6 +367,7 @@ impl Verb for Promoting {
                     && source.is_some_and(|source| source.replay_table() == row.table)
                     && letter.next(recovery).comes_back()
             };
+
             let earlier = earlier.remove(&row.message_id).unwrap_or_default();
             for odd in &earlier.unreadable {
                 item.warnings.push(format!(
@@ -361,6 +376,7 @@ impl Verb for Promoting {
                     odd.sentence()
                 ));
             }
+
             for found in earlier.found.iter().filter(comes_back) {
                 let letter = found.letter.dead_letter_id;
                 let will = found.letter.next(recovery).certainty();
@@ -370,6 +386,7 @@ impl Verb for Promoting {
                     command!("dlq hold {letter}")
                 ));
             }
+
             if row.state_missing {
                 item.objections.push(Objection::new(
                     "state-missing",
@@ -380,6 +397,7 @@ impl Verb for Promoting {
                     ),
                 ));
             }
+
             if item
                 .objections
                 .iter()
@@ -389,12 +407,14 @@ impl Verb for Promoting {
                     "an instance may still process it, so a replay could run it twice".to_owned(),
                 );
             }
+
             if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
                 if row.stream_id.is_some() {
                     item.warnings.push(UNORDERED.to_owned());
                 }
             }
+
             if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);
                 item.warnings.extend(parked.then(|| {
@@ -403,11 +423,13 @@ impl Verb for Promoting {
             } else {
                 item.warnings.extend(lost_delay_warning(row, tx.now()));
             }
+
             if let Some(why) = why_unreplayable(row, &gone) {
                 item.warnings
                     .push(format!("it can't be replayed after it is promoted: {why}"));
             }
         }
+
         Ok(planned)
     }
 
@@ -419,6 +441,7 @@ impl Verb for Promoting {
         let away = line::ready(planned, overrides)
             .map(|row| row.message_id)
             .collect();
+
         for item in planned {
             let Some(row) = &item.facts else { continue };
             item.effect = self.effect(row, &away);
@@ -465,10 +488,12 @@ impl Verb for Promoting {
                 self.move_table(tx, table, &rows, &mut moved).await?;
             }
         }
+
         let letters: Vec<Uuid> = moved.letters.values().copied().collect();
         promotion::correct_texts(tx, &letters).await?;
         let left = self.settle(tx, &letters).await?;
         promotion::check(tx, &letters).await?;
+
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let named = !tx.is_dry_run();
         let away = moved.letters.keys().copied().collect();
@@ -506,6 +531,7 @@ impl Promoting {
             }
             None => dispositions::note(tx, ids, entry).await?,
         };
+
         if settled.len() != ids.len() {
             return Err(Error::new(
                 ExitStatus::Failed,
@@ -519,6 +545,7 @@ impl Promoting {
                 command!("doctor")
             )));
         }
+
         Ok(settled)
     }
 
@@ -541,12 +568,14 @@ impl Promoting {
                 .cloned()
                 .unwrap_or_default();
             let code = Some("not-moved".to_owned());
+
             return Outcome {
                 result: ItemResult::Failed,
                 code,
                 ..done(item, why, Value::Null)
             };
         };
+
         let left = left.get(&letter).map(|left| &left.state);
         let reason = self.reason(row);
         let mut message = self.effect(row, away);
@@ -559,12 +588,15 @@ impl Promoting {
                 PolicyStep::Recover { .. } => "; it is due immediately",
                 PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
             };
+
             message.push_str(&format!("; {}{when}", step.sentence(reason)));
         }
+
         let letter = named.then_some(letter);
         if let Some(letter) = letter {
             message = format!("dead letter {letter}, {message}");
         }
+
         let mut after = json!({
             "dead_letter_id": letter, "failure_reason": reason, "generation": self.generation(),
             "at_most_once": row.at_most_once.is_some(), "left": left,
@@ -577,10 +609,12 @@ impl Promoting {
         if !others.is_empty() {
             after["others"] = json!(others);
         }
+
         let followers = self.lines.next_waiting(row, away);
         if !followers.is_empty() {
             after["followers"] = json!(followers);
         }
+
         moved.progress.record(progress::event_of(row), &mut after);
         let mut outcome = done(
             item,
@@ -590,6 +624,7 @@ impl Promoting {
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = letter;
         }
+
         outcome
     }
 }

@@ -73,6 +73,7 @@ impl Verb for Purging {
                 item.warnings
                     .push(format!("{lost}; `dlq restore` restores both"));
             }
+
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
                 let message = format!(
                     "it is {}; only recovered or given-up dead letters can be purged",
@@ -80,8 +81,10 @@ impl Verb for Purging {
                 );
                 item.objections.push(Objection::new("unfinished", message));
             }
+
             item.effect = format!("deleted ({})", letter.recovery_status);
         }
+
         Ok(planned)
     }
 
@@ -106,6 +109,7 @@ impl Verb for Purging {
             let Some(found) = &item.facts else {
                 return moved(item);
             };
+
             if purged.contains(&found.letter.dead_letter_id) {
                 let mut after =
                     json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
@@ -115,6 +119,7 @@ impl Verb for Purging {
                 );
                 return done(item, item.effect.clone(), after);
             }
+
             // The row is locked and finished, so this is the only remaining reason why it was not
             // deleted.
             Outcome {
@@ -127,6 +132,7 @@ impl Verb for Purging {
                 )
             }
         };
+
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }

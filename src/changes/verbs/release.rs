@@ -81,6 +81,7 @@ impl Verb for Releasing {
                     .push(Objection::new("no-lease", "it is not leased"));
                 continue;
             };
+
             let alive = item
                 .objections
                 .iter()
@@ -93,6 +94,7 @@ impl Verb for Releasing {
             item.effect = format!("lease of instance {holder} cleared ({why})");
             item.objections.extend(work::at_most_once(row));
             item.warnings.extend(work::coalesces(row));
+
             let later = row.scheduled_for.filter(|time| *time > now);
             self.lines.expect(row, later.is_none());
             if let Some(time) = later {
@@ -101,15 +103,18 @@ impl Verb for Releasing {
                     time => format!("it is still scheduled for {}", time.rfc3339()),
                 });
             }
+
             if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
+
             item.warnings
                 .extend(work::claim_warning(row, tx.capabilities()));
             let due = row.scheduled_for;
             self.renewals
                 .check(item, due, retention, now, self.guards.table());
         }
+
         Ok(planned)
     }
 
@@ -145,6 +150,7 @@ impl Verb for Releasing {
             }
             given
         };
+
         for table in WorkTable::ALL {
             let of_table: Vec<(i32, &WorkRow, Uuid)> = items
                 .iter()
@@ -155,11 +161,13 @@ impl Verb for Releasing {
             if of_table.is_empty() {
                 continue;
             }
+
             let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
             let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
             let streams: Vec<Option<Uuid>> =
                 of_table.iter().map(|(_, row, _)| row.stream_id).collect();
             images::of_work_rows(tx, table, &ordinals, &ids).await?;
+
             let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| AssignedValues {
                 ordinal,
                 message_id: row.message_id,
@@ -167,6 +175,7 @@ impl Verb for Releasing {
             };
             let items: Vec<AssignedValues> = of_table.iter().map(item).collect();
             let operation = tx.operation_id();
+
             let release = async |tx: &mut AuditedTx<'_>| {
                 let released = schedules::release(tx, table, &ids).await?;
                 self.renewals
@@ -175,8 +184,10 @@ impl Verb for Releasing {
                 Ok(released)
             };
             changed.extend(compared::change_rows(tx, table, operation, items, release).await?);
+
             notified.insert(table, notify::work(tx, table, &streams).await?);
         }
+
         let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
             Some(row) if changed.contains(&row.message_id) => done(
                 item,
@@ -185,6 +196,7 @@ impl Verb for Releasing {
             ),
             _ => moved(item),
         };
+
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }

@@ -61,6 +61,7 @@ impl Verb for Releasing {
         let over = exact(Duration::from_secs(
             u64::try_from(self.options.stagger_seconds).unwrap_or_default(),
         ));
+
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
@@ -72,6 +73,7 @@ impl Verb for Releasing {
                     "the service no longer holds it for this error",
                 ));
             }
+
             item.effect = format!(
                 "released; the service will requeue it within {over} and reset its retry count"
             );
@@ -88,6 +90,7 @@ impl Verb for Releasing {
             &mut planned,
             RecoveryAttempts::Reset,
         );
+
         Ok(planned)
     }
 
@@ -95,6 +98,7 @@ impl Verb for Releasing {
         if planned.iter().all(|item| item.ready(overrides)) {
             return;
         }
+
         let whole = "the service releases all dead letters held for an error together, and some of \
                      these can't be released";
         for item in planned.iter_mut().filter(|item| item.ready(overrides)) {

@@ -41,6 +41,7 @@ pub async fn check_dead_letters<F>(
     if letters.is_empty() {
         return Ok(EvidenceById::new());
     }
+
     let order = StreamOrder::read(tx, &letters).await?;
     let batch: Batch = letters
         .iter()
@@ -56,9 +57,11 @@ pub async fn check_dead_letters<F>(
                 .into_iter()
                 .flat_map(|known| objections(known, route)),
         );
+
         let Some((later, why)) = order.later_ran(letter) else {
             continue;
         };
+
         item.objections.extend(out_of_order(later, &why, route));
 
         let earlier = order.earlier_letters(letter, &batch);
@@ -72,15 +75,18 @@ pub async fn check_dead_letters<F>(
                  {earlier}"
             ));
         }
+
         if route == Route::InPlace && requeue.is_some() {
             item.objections.extend(order.earlier_requeued(letter));
         }
+
         if later == LaterRan::Unknown && route == Route::InPlace {
             item.warnings.push(format!(
                 "can't tell whether newer messages in its stream have already run: {why}"
             ));
         }
     }
+
     Ok(evidence)
 }
 

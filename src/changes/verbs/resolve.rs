@@ -34,9 +34,11 @@ impl Resolving {
                     .copied()
                     .filter(|finding| finding.is_open())
                     .collect();
+
                 if open.is_empty() { about } else { open }
             }
         };
+
         match named.as_slice() {
             [] => Planned::unknown(id, "no finding matches this id"),
             [finding] => Self::judge(id, finding),
@@ -50,6 +52,7 @@ impl Resolving {
                         )
                     })
                     .collect();
+
                 let message = format!(
                     "several findings match this id; specify one of: {}",
                     candidates.join(", ")
@@ -69,10 +72,12 @@ impl Resolving {
                 "it is already closed because the latest check didn't find it",
             )),
         }
+
         let mut warnings = Vec::new();
         if finding.needs_approval {
             warnings.push("this needs approval because money is at risk".to_owned());
         }
+
         Planned {
             named: id,
             target: Some(Target {
@@ -129,6 +134,7 @@ impl Verb for Resolving {
             }
             item
         };
+
         Ok(ids.iter().map(choose).collect())
     }
 
@@ -161,6 +167,7 @@ impl Verb for Resolving {
                 .facts
                 .as_ref()
                 .filter(|finding| resolved.contains(&finding.finding_id));
+
             match finding {
                 Some(finding) => {
                     let after = json!({"state": "resolved", "digest": finding.digest, "evidence": self.evidence});
@@ -169,6 +176,7 @@ impl Verb for Resolving {
                 None => moved(item),
             }
         };
+
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }

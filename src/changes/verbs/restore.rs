@@ -41,6 +41,7 @@ impl Verb for Restoring {
                 format!("operation {} did not delete this dead letter", self.purge),
             )
         };
+
         let plan = |&id: &Uuid| {
             purged
                 .remove(&id)
@@ -77,6 +78,7 @@ impl Verb for Restoring {
                 moved(item)
             }
         };
+
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }
@@ -90,6 +92,7 @@ fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
             "the service already has a dead letter with this id",
         ));
     }
+
     if !purged.kept {
         let when = pruned
             .map(|pruned| format!(": it was {pruned}"))
@@ -99,22 +102,26 @@ fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
             format!("its saved row is no longer in the audit log{when}"),
         ));
     }
+
     if !purged.fields.is_empty() {
         let fields = purged.fields.join(", ");
         let message = format!("the saved row has columns that the table no longer has: {fields}");
         objections.push(Objection::new("columns", message));
     }
+
     warnings.extend(
         purged
             .side_effects
             .as_ref()
             .and_then(side_effects::not_undone),
     );
+
     if purged.recovered {
         warnings.push(
             "it has been recovered, so the service will eventually delete it again".to_owned(),
         );
     }
+
     Planned {
         named: purged.dead_letter_id,
         target: Some(Target {

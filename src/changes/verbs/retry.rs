@@ -96,31 +96,37 @@ impl Verb for Retrying {
         let at = self.at.fix(now)?;
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
         self.lines.look(tx, &planned).await?;
+
         let retention = retention::of(tx, &planned).await?;
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else {
                 continue;
             };
+
             item.effect = match at {
                 Some(time) => format!("can run from {}", time.rfc3339()),
                 None => "can run now".to_owned(),
             };
+
             if row.state_missing {
                 item.effect
                     .push_str("; its missing wh_inbox_state row is created");
             }
+
             self.lines.expect(row, at.is_none());
             item.objections.extend(work::at_most_once(row));
             item.objections.extend(work::coalescing(row));
             if at.is_some() {
                 item.warnings.extend(self.lines.freezes(row));
             }
+
             item.warnings
                 .extend(work::claim_warning(row, tx.capabilities()));
             self.renewals
                 .check(item, at, retention, now, self.guards.table());
             self.cap.check(item);
         }
+
         rerun::check_work_rows(tx, &mut planned, |row| {
             row.parked().then_some((row.table, row.message_id))
         })

@@ -66,6 +66,7 @@ impl Verb for Retrying {
             item.objections.extend(disposition::given_up(letter));
             item.objections
                 .extend(handover::never_tried(tx.capabilities().recovery(), letter));
+
             let reason = letter.failure_reason;
             item.effect = match at {
                 None if policy(reason).max_attempts == 0 => {
@@ -84,12 +85,14 @@ impl Verb for Retrying {
                 }
                 None => format!("due now; {}", Notified::Everyone(live).phrase()),
             };
+
             if letter.recovery_status == RecoveryStatus::RECOVERING {
                 item.warnings.push(
                     "the service started to recover it earlier but did not finish".to_owned(),
                 );
             }
         }
+
         self.handover
             .check(tx, &mut planned, Requeue::AtNextScan)
             .await?;
@@ -98,6 +101,7 @@ impl Verb for Retrying {
             &mut planned,
             RecoveryAttempts::ResetForInbox,
         );
+
         Ok(planned)
     }
 
@@ -118,6 +122,7 @@ impl Verb for Retrying {
             self.at.at()
         })
         .await?;
+
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
         // due yet.
         if self.at.at().is_none() {

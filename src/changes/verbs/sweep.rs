@@ -62,8 +62,10 @@ impl Verb for Sweeping {
                 item.objections
                     .push(Objection::new("given-up", "it was given up by an operator"));
             }
+
             item.effect = "due now; the service will recover it automatically".to_owned();
         }
+
         self.handover
             .check(tx, &mut planned, Requeue::AtNextScan)
             .await?;
@@ -72,6 +74,7 @@ impl Verb for Sweeping {
             &mut planned,
             RecoveryAttempts::Kept,
         );
+
         Ok(planned)
     }
 
@@ -98,11 +101,13 @@ impl Sweeping {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {
             return Objection::new("given-up", "a sweep skips dead letters that were given up");
         }
+
         if letter.disposition == Disposition::HOLD_INDEFINITELY
             || letter.recovery_status == RecoveryStatus::HELD
         {
             return Objection::new("held", "a sweep skips held dead letters");
         }
+
         Objection::new(
             "swept",
             format!(

@@ -64,6 +64,7 @@ impl Verb for Unholding {
                     .flatten()
                     .filter(|time| *time > now)
             };
+
             let mut item = item.map_facts(|found| HeldLetter {
                 next_at: next_at(&found.letter),
                 found,
@@ -71,6 +72,7 @@ impl Verb for Unholding {
             let Some(HeldLetter { found, next_at }) = &item.facts else {
                 return item;
             };
+
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
             let not_held = match letter.next(recovery) {
@@ -82,6 +84,7 @@ impl Verb for Unholding {
                 }
                 _ => None,
             };
+
             item.objections
                 .extend(not_held.map(|message| Objection::new("not-held", message)));
             let ends = matches!(
@@ -103,6 +106,7 @@ impl Verb for Unholding {
                     )
                 }
             };
+
             item
         };
         let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
@@ -114,6 +118,7 @@ impl Verb for Unholding {
             &mut planned,
             RecoveryAttempts::Kept,
         );
+
         Ok(planned)
     }
 

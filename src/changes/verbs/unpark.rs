@@ -50,6 +50,7 @@ async fn schedules_before(
         let ours = parks.iter().find(|park| park.holds(row));
         Some((row.message_id, back(row, ours, now)?))
     };
+
     Ok(rows.into_iter().filter_map(back).collect())
 }
 
@@ -61,6 +62,7 @@ fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSche
                 Some(time) if time > now => format!("rescheduled for {}", time.rfc3339()),
                 _ => "can run now".to_owned(),
             };
+
             Some(RestoredSchedule {
                 scheduled_for,
                 effect: format!("{schedule}, as before {} parked it", park.actor),
@@ -130,6 +132,7 @@ impl Verb for Unparking {
             let Some(row) = item.facts.as_ref() else {
                 continue;
             };
+
             item.objections
                 .extend(work::state_missing(row, self.guards.table()));
             match back.get(&row.message_id) {
@@ -150,10 +153,12 @@ impl Verb for Unparking {
                     ),
                 )),
             }
+
             item.objections.extend(work::at_most_once(row));
             item.objections.extend(work::coalescing(row));
             item.warnings
                 .extend(work::claim_warning(row, tx.capabilities()));
+
             let due = back
                 .get(&row.message_id)
                 .and_then(|back| back.scheduled_for);
@@ -161,6 +166,7 @@ impl Verb for Unparking {
                 .check(item, due, retention, now, self.guards.table());
             self.cap.check(item);
         }
+
         rerun::check_work_rows(tx, &mut planned, |row| {
             row.parked().then_some((row.table, row.message_id))
         })

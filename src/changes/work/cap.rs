@@ -47,6 +47,7 @@ impl CapFlags {
         if !row.is_at_cap(self.max_attempts) {
             return;
         }
+
         let fate = fate(row, self.max_attempts);
         if self.keep_attempts {
             item.warnings.push(fate);
@@ -65,6 +66,7 @@ pub fn fate(row: &WorkRow, cap: i32) -> String {
     } else {
         "attempts"
     };
+
     format!(
         "it has used {} of {cap} {what}, so the service will dead-letter it without running it",
         row.tries()

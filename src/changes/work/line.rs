@@ -32,6 +32,7 @@ impl Lines {
         if self.lines.borrow().is_some() {
             return Ok(());
         }
+
         self.grouped_rows_block
             .set(tx.capabilities().grouped_rows_block());
         let mut lines = BTreeMap::new();
@@ -44,6 +45,7 @@ impl Lines {
                 lines.insert(table, line);
             }
         }
+
         *self.lines.borrow_mut() = Some(lines);
         Ok(())
     }
@@ -66,6 +68,7 @@ impl Lines {
     /// no trace of their order after they run.
     pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
         const FEW: usize = 5;
+
         let lines = self.lines.borrow();
         let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
         let line = line.filter(|_| row.table != WorkTable::Perspective && self.stands_in_line(row));
@@ -83,6 +86,7 @@ impl Lines {
         if row.coalesce_group.is_some() {
             return None;
         }
+
         let stream = match row.table {
             WorkTable::Inbox if row.is_unstored => "the later events of its stream",
             WorkTable::Inbox => {
@@ -93,6 +97,7 @@ impl Lines {
             WorkTable::Outbox => "its stream",
             WorkTable::Perspective => "its stream in this projection",
         };
+
         match self.of(row, &BTreeSet::new()) {
             Some(RowsBehind { rows: 0, .. }) => None,
             Some(RowsBehind { rows, .. }) => Some(format!(
@@ -110,6 +115,7 @@ impl Lines {
         if !self.stands_in_line(row) {
             return "nothing is waiting behind it".to_owned();
         }
+
         match self.of(row, away) {
             None => "unblocks any rows that only it was blocking (not counted)".to_owned(),
             Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
@@ -136,6 +142,7 @@ impl Lines {
                 } else {
                     "the others"
                 };
+
                 format!(
                     "unblocks {freed} of the {} behind it; {others} {}",
                     count(rows),
@@ -169,6 +176,7 @@ impl Lines {
             .map(|row| row.message_id)
             .filter(|id| due.contains(id))
             .collect();
+
         for item in planned {
             let blocked = item
                 .facts
@@ -193,6 +201,7 @@ impl Lines {
         if !self.stands_in_line(row) || row.coalesce_group.is_some() {
             return None;
         }
+
         match self.of(row, claimable) {
             None => Some(
                 "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
@@ -219,6 +228,7 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
     let Some(RemainingRows { rows, first, until }) = rest else {
         return if left == 1 { "is leased" } else { "are leased" }.to_owned();
     };
+
     let wait = if left == 1 {
         "still waits for"
     } else {
@@ -234,6 +244,7 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
     } else {
         format!("{rows} rows, starting with ")
     };
+
     format!("{wait} {several}{first}{until}")
 }
 

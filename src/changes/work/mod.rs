@@ -168,6 +168,7 @@ pub async fn find(
     let other = other_ids::find(tx, &nowhere).await?;
     let live = instances::live(tx).await?;
     let now = tx.now();
+
     Ok(ids
         .iter()
         .map(|&id| match found.remove(&id) {
@@ -184,6 +185,7 @@ pub async fn find(
                     }
                     Some(other) => format!("no work row has this id: {}", other.sentence(id, "")),
                 };
+
                 Planned::unknown(id, message)
             }
         })
@@ -212,6 +214,7 @@ fn not_found(
             None => nowhere(id),
         };
     };
+
     let dead_letter = latest.dead_letter_id;
     let what = if dead_letter == id {
         "this is a dead letter".to_owned()
@@ -221,6 +224,7 @@ fn not_found(
     if latest.recovered_at.is_some() {
         return format!("{what}, which has already been recovered and has no work row left");
     }
+
     let instead = match action {
         Action::Promote => format!("already; see {}", command!("dlq show {dead_letter}")),
         Action::Park => format!("use {} to hold it", command!("dlq hold {dead_letter}")),
@@ -233,6 +237,7 @@ fn not_found(
         }
         _ => format!("use {} to replay it", command!("replay {dead_letter}")),
     };
+
     let between = if action == Action::Promote { " " } else { "; " };
     format!("{what}{between}{instead}")
 }
@@ -247,6 +252,7 @@ fn planned(
     let Some((table, row)) = rows.pop() else {
         return Planned::unknown(id, "no work row has this id");
     };
+
     if !rows.is_empty() {
         return Planned::ambiguous(
             id,
@@ -256,18 +262,21 @@ fn planned(
             ),
         );
     }
+
     let target = |stream_id| Target {
         source_table: table.name().to_owned(),
         message_id: id,
         dead_letter_id: None,
         stream_id,
     };
+
     let row = match row {
         Decoded::Read(row) => row,
         Decoded::Unreadable(odd) => return Planned::unreadable(id, target(None), &odd.why),
     };
     let mut objections = Vec::new();
     let mut warnings = Vec::new();
+
     if row.was_refused() {
         let message = format!(
             "its stream refused the event, so it never ran and is now a dead letter; see {}",
@@ -280,6 +289,7 @@ fn planned(
             "the row has already been processed",
         ));
     }
+
     // An event that waits for the head of its stream keeps its lease, but can't run until it is
     // stored (facts §4).
     let may_be_running = row.leased(now) && !row.awaits_stream_head();
@@ -293,6 +303,7 @@ fn planned(
             "instance {holder} may overwrite this change when it reports its result"
         ));
     }
+
     Planned {
         named: id,
         target: Some(target(row.stream_id)),
@@ -316,17 +327,20 @@ pub async fn warn_about_parked(
         let Some(park) = parks.iter().find(|park| park.holds(row)) else {
             continue;
         };
+
         let Park {
             actor,
             started_at,
             reason,
             ..
         } = park;
+
         item.warnings.push(format!(
             "{actor} parked it {}: {reason}",
             started_at.ago(now)
         ));
     }
+
     Ok(())
 }
 
@@ -337,6 +351,7 @@ pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
         "it belongs to schedule {schedule} and must run at most once; it may already have run and \
          would run again"
     );
+
     Some(Objection::unless(
         BREAK_AT_MOST_ONCE,
         "at-most-once",
@@ -403,6 +418,7 @@ pub async fn lock(
             .collect();
         locked.extend(work_rows::lock(tx, table, &ids, wait).await?);
     }
+
     Ok(Locks::new(locked, found))
 }
 
@@ -433,11 +449,13 @@ pub async fn reschedule(
             given["attempts"] = json!(0);
             given["failures"] = json!(row.failures.map(|_| 0));
         }
+
         if renewals.has(row) {
             given["received_at"] = json!(now);
         }
         given
     };
+
     for table in WorkTable::ALL {
         let of_table: Vec<(i32, &WorkRow)> = items
             .iter()
@@ -447,9 +465,11 @@ pub async fn reschedule(
         if of_table.is_empty() {
             continue;
         }
+
         let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, _)| *ordinal).collect();
         let ids: Vec<Uuid> = of_table.iter().map(|(_, row)| row.message_id).collect();
         images::of_work_rows(tx, table, &ordinals, &ids).await?;
+
         let items: Vec<AssignedValues> = of_table
             .iter()
             .map(|(ordinal, row)| AssignedValues {
@@ -458,6 +478,7 @@ pub async fn reschedule(
                 columns: given(row),
             })
             .collect();
+
         let operation = tx.operation_id();
         let change = async |tx: &mut AuditedTx<'_>| {
             let (stateless, whole): (Vec<&WorkRow>, Vec<&WorkRow>) = of_table
@@ -472,12 +493,15 @@ pub async fn reschedule(
                     stateless.iter().map(|row| schedule(row)).collect();
                 changed.extend(schedules::give_state(tx, &ids, &times).await?);
             }
+
             renewals
                 .apply(tx, of_table.iter().map(|(_, row)| *row), &changed)
                 .await?;
+
             Ok(changed)
         };
         changed.extend(compared::change_rows(tx, table, operation, items, change).await?);
+
         let claimable: Vec<Option<Uuid>> = of_table
             .iter()
             .filter(|(_, row)| changed.contains(&row.message_id) && is_due(schedule(row), now))
@@ -487,6 +511,7 @@ pub async fn reschedule(
             notified.insert(table, notify::work(tx, table, &claimable).await?);
         }
     }
+
     let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
         Some(row) if changed.contains(&row.message_id) => {
             let scheduled_for = schedule(row);
@@ -497,10 +522,12 @@ pub async fn reschedule(
             after["scheduled_for_before"] = json!(row.scheduled_for);
             after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
             after["at_most_once"] = json!(row.at_most_once.is_some());
+
             done(item, with_notified(&item.effect, notified), after)
         }
         _ => moved(item),
     };
+
     Ok(items.iter().map(|(_, item)| outcome(item)).collect())
 }
 

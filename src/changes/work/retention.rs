@@ -66,6 +66,7 @@ impl Renewals {
         else {
             return;
         };
+
         let runs = due.map_or(now, |due| due.max(now));
         let young = row.created_at > runs.saturating_sub(retention / 2);
         let helps = runs <= now.saturating_add(retention).saturating_sub(MARGIN);
@@ -73,6 +74,7 @@ impl Renewals {
             self.0.borrow_mut().remove(&row.message_id);
             return check(item, due, retention, now, table);
         }
+
         self.0.borrow_mut().insert(row.message_id);
         item.effect
             .push_str("; received_at is reset to now so that the service doesn't delete it first");
@@ -132,6 +134,7 @@ pub fn fate(
     if row.table != WorkTable::Inbox || due <= deleted.saturating_sub(MARGIN) {
         return None;
     }
+
     let deleted_at = deleted.rfc3339();
     Some(if due > now {
         let promote = instead("promote", row.message_id, table);

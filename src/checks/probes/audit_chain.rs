@@ -23,11 +23,13 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let Some((head, records)) = audit::end(tx, TAIL).await? else {
         return Ok(broken("the head of the audit chain is missing".to_owned()));
     };
+
     let before = (head.sequence - i64::from(TAIL)).max(0);
     let end = head.sequence;
     if head.last.unwrap_or(0) > end {
         return Ok(broken_at(end + 1, Break::Head));
     }
+
     match follow(before, &records).and_then(|chain| chain.finish(end, &head.hash)) {
         Err((sequence, found)) => return Ok(broken_at(sequence, found)),
         Ok(()) if records.is_empty() => {
@@ -39,6 +41,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         }
         Ok(()) => {}
     }
+
     let compared = match audit::difference_at_end(tx, TAIL).await? {
         Some(Some(found)) => {
             return Ok(broken(format!(
@@ -50,6 +53,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         None => "intact, but were not compared with the data they record before the timeout",
     };
     let message = format!("entries {} to {end} of {end} are {compared}", before + 1);
+
     Ok(Reading::new([Value::Known(0.0)], message, VERIFY))
 }
 

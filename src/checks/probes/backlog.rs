@@ -23,5 +23,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
     let need = format!("{backlog} messages are waiting");
+
     Ok(Reading::new([Value::count(backlog)], message, "overview").need(need, Some("watch")))
 }

@@ -42,11 +42,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if let Some(gap) = found.gaps.first() {
         message = format!("{message} ({gap})");
     }
+
     let command = match survey {
         Survey { partial: true, .. } => "stream blocked --scan-limit 30s",
         Survey { stalled: 1.., .. } => "stream blocked --stalled",
         _ => "stream blocked",
     };
+
     let need = match streams.stuck {
         0 => counted(streams.all, "stream is waiting", "streams are waiting"),
         stuck => {
@@ -54,6 +56,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             format!("{stuck}{}", behind(found, &circumstances, survey.stalled))
         }
     };
+
     let reading = Reading::new([value(streams.all), value(streams.stuck)], message, command);
     Ok(if survey.lanes == 0 {
         reading
@@ -75,6 +78,7 @@ fn behind(found: &BlockedLanes, circumstances: &Circumstances, stalled: i64) -> 
     };
     let followers: Option<Vec<i64>> = found.lanes.iter().filter(stalls).map(counted).collect();
     let all = followers.filter(|followers| i64::try_from(followers.len()) == Ok(stalled));
+
     match all.map_or(0, |followers| followers.into_iter().sum()) {
         0 => String::new(),
         1 => ", 1 message waiting".to_owned(),

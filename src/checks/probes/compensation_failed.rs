@@ -23,6 +23,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let count = i64::try_from(all).unwrap_or(i64::MAX);
     let failed = counted(count, "compensation failed", "compensations failed");
     let message = format!("{failed}{}", named(&sagas.failed));
+
     let command = match sagas.failed.first() {
         None => "saga list".to_owned(),
         Some(_) if all > 1 && sagas.listed == all => {
@@ -35,6 +36,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         Some(_) => "finding list --state open".to_owned(),
     };
     let reading = of_sagas(sagas, count, message, command);
+
     Ok(if count == 0 {
         reading
     } else {
@@ -49,6 +51,7 @@ fn named(sagas: &BTreeSet<(String, String)>) -> String {
         .take(NAMED)
         .map(|(saga, id)| format!("{saga} {id}"))
         .collect();
+
     match sagas.len().saturating_sub(NAMED) {
         _ if names.is_empty() => String::new(),
         0 => format!(": {}", names.join(", ")),

@@ -28,10 +28,12 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         command = format!("{command} --newer-than {within}");
         since = format!(" in the last {within}");
     }
+
     let totals = cache.dead_letters(tx).await?;
     let count = totals.undecided();
     let letters = counted(count, "undecided dead letter", "undecided dead letters");
     let reading = Reading::new([Value::count(count)], format!("{letters}{since}"), command);
+
     Ok(match totals.needing_decision() {
         0 => reading,
         waiting => {

@@ -60,6 +60,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Res
             Reading::nothing()
         });
     };
+
     Ok(match topic.diagnose(&symptoms, around) {
         Some(problem) => Reading::of_problem([Value::count(problem.count)], problem),
         None if symptoms.partial => {

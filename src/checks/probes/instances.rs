@@ -29,6 +29,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
     let live = count(true);
     let gone = count(false);
+
     // Sessions and advisory locks aren't replicated, so a standby only knows the instances with a
     // recent heartbeat.
     if tx.capabilities().standby && gone > 0 {
@@ -36,17 +37,20 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         let message = format!("{live} alive, {gone} unknown because this server is a standby");
         return Ok(Reading::new(values, message, "doctor"));
     }
+
     if let Some(problem) = circumstances.all_instances_idle() {
         return Ok(Reading::of_problem(
             [live, gone, problem.count].map(Value::count),
             problem,
         ));
     }
+
     let alive = counted(live, "instance is running", "instances are running");
     let mut message = format!("{alive}, {gone} gone");
     for stopped in circumstances.stopped() {
         message = format!("{message}; {stopped}");
     }
+
     Ok(
         Reading::new([live, gone, 0].map(Value::count), message, "doctor")
             .need("no instance is running, so no messages are processed", None),

@@ -29,6 +29,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             Reading::nothing()
         });
     };
+
     let left = counted(last.pending, "message remaining", "messages remaining");
     let since = last.last_at.ago(tx.now());
     let message = match count {
@@ -39,5 +40,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         1 => format!("operation resume {}", last.operation_id),
         _ => "operation list".to_owned(),
     };
+
     Ok(Reading::new(values, message.clone(), command).need(message, None))
 }

@@ -24,10 +24,12 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     tx.capabilities().require_findings()?;
     let checks = findings::last_checks(tx).await?;
+
     // Don't report UNKNOWN forever to people who do not use invariants.
     if checks.is_empty() && !cache.options.named {
         return Ok(Reading::nothing());
     }
+
     let applies = |one: &&Invariant| match one.query {
         Query::BuiltIn(built_in) => invariants::applies(built_in, tx.capabilities()),
         Query::Configured(_) => true,
@@ -38,19 +40,23 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let mut unknown = 0;
     let mut critical_unknown = false;
     let mut oldest = None;
+
     for one in cache.invariants()?.iter().filter(applies) {
         let check = last(one);
         never += i64::from(check.is_none());
         unknown += i64::from(check.is_some_and(|check| !known(check)));
         critical_unknown |= one.severity == Severity::Critical && !check.is_some_and(known);
+
         oldest = oldest
             .into_iter()
             .chain(check.map(|check| check.checked_at))
             .min();
     }
+
     let (open, critical) = checks.iter().fold((0, 0), |(open, critical), one| {
         (open + one.open, critical + one.critical)
     });
+
     // An unchecked invariant may be violated too, which makes the count a lower bound.
     let value = |partly: bool| {
         if partly {
@@ -59,6 +65,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             Value::count
         }
     };
+
     let age = oldest.and_then(|oldest| Some(tx.now().since(oldest)?.as_secs_f64().floor()));
     let mut message = format!(
         "{}, {critical} of them critical",
@@ -75,9 +82,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         "invariants were never checked",
     );
     mention(unknown, "could not be checked", "could not be checked");
+
     if let Some(oldest) = oldest {
         message = format!("{message}; checked {}", oldest.relative_to(tx.now()));
     }
+
     let command = if open > 0 {
         "finding list --state open"
     } else {
@@ -89,6 +98,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         age.map_or(Value::Unknown, Value::Known),
     ];
     let reading = Reading::new(values, message, command);
+
     Ok(match (open, never + unknown) {
         (0, 0) => reading.need("the invariants have not been checked recently", None),
         (0, _) => reading,

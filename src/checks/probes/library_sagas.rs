@@ -31,6 +31,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if !is_wanted(options) {
         return Ok(Reading::nothing());
     }
+
     if !options.library_sagas {
         return Ok(Reading::new(
             [Value::Unknown],
@@ -38,12 +39,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             "config show",
         ));
     }
+
     let configured = options.definitions.get().map_or(&[][..], Vec::as_slice);
     let found =
         library::definitions(tx, configured, (!options.named).then_some(library::QUICK)).await??;
     if found.definitions.is_empty() && !options.named {
         return Ok(Reading::nothing());
     }
+
     let sagas = SagaCounts::count(tx, &found.definitions).await?;
     let message = counted(
         sagas.stuck,
@@ -63,6 +66,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         ),
         None => Reading::new([Value::count(sagas.stuck)], message.clone(), COMMAND),
     };
+
     Ok(if sagas.stuck == 0 {
         reading
     } else {

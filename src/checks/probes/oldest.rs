@@ -28,6 +28,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
             COMMAND,
         ));
     };
+
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
     let age = match now.since(since) {
         Some(age) => Value::Known(age.as_secs_f64().floor()),
@@ -48,6 +49,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     };
     let need = format!("{place} messages have waited {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
+
     Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))
 }
 

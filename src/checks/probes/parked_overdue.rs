@@ -28,6 +28,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         }
         _ => "backlog".to_owned(),
     };
+
     let need = counted(
         found.rows,
         "parked message is overdue",

@@ -27,6 +27,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     if let Some(since) = found.since {
         message = format!("{message}, the oldest planned {}", since.relative_to(now));
     }
+
     if let Some(actor) = &found.broken_by {
         let broken = counted(
             found.broken,
@@ -35,12 +36,14 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         );
         message = format!("{message}; {broken} in the last day, most recently by {actor}");
     }
+
     let command = match (found.first_waiting, found.last_broken) {
         (Some(_), _) if found.waiting > 1 => "audit list --state awaiting-approval".to_owned(),
         (Some(waiting), _) => format!("operation show {waiting}"),
         (None, Some(broken)) => format!("audit show {broken}"),
         (None, None) => "operation list".to_owned(),
     };
+
     let need = match (found.waiting, found.broken) {
         (0, broken) => counted(
             broken,
@@ -53,6 +56,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
             "changes are waiting for approval",
         ),
     };
+
     Ok(Reading::new(
         [Value::count(found.waiting), Value::count(found.broken)],
         message,

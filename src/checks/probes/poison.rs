@@ -25,5 +25,6 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         other => format!("poison list --min-attempts {other}"),
     };
     let need = counted(count, "message keeps failing", "messages keep failing");
+
     Ok(Reading::new([Value::count(count)], message, command).need(need, None))
 }

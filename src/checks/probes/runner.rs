@@ -22,12 +22,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if runners.seen_at.is_none() && !cache.options.named {
         return Ok(Reading::nothing());
     }
+
     let message = runners.sentence(tx.now());
     let reading = Reading::new(
         [runners.alive, runners.waiting].map(Value::count),
         message.clone(),
         "doctor",
     );
+
     Ok(if runners.alive == 0 {
         reading.need(message, None)
     } else {

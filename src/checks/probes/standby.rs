@@ -26,6 +26,7 @@ async fn run(tx: &mut ReadTx<'_>, named: bool) -> Result<Reading> {
         );
         return Ok(if named { primary } else { Reading::nothing() });
     };
+
     let values = [
         standby.lag_seconds.map_or(Value::Unknown, Value::count),
         Value::count(standby.paused.into()),

@@ -20,6 +20,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if sagas.stuck == 0 {
         return Ok(reading);
     }
+
     // The library's sagas have their own check, so the list must leave them out to match this
     // count.
     let may_have_library = lists_library && !library::read_models(tx).await?.is_empty();

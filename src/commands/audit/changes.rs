@@ -20,6 +20,7 @@ pub fn changes(
     let (Some(before), Some(Value::Object(after))) = (before, after) else {
         return Vec::new();
     };
+
     let mut changes = Vec::new();
     for (name, new) in after {
         let Some(old) = column(before, name) else {
@@ -30,6 +31,7 @@ pub fn changes(
             changes.push(format!("{name}: {old} → {new}"));
         }
     }
+
     changes
 }
 
@@ -42,6 +44,7 @@ fn column(before: &Value, name: &str) -> Option<Value> {
             .as_i64()
             .and_then(|number| i32::try_from(number).ok())
     };
+
     match name {
         "status" if before.get("recovery_status").is_some() => number("recovery_status")
             .map(|status| RecoveryStatus::from_i32(status).to_string().into()),
@@ -102,6 +105,7 @@ mod tests {
                 "{name}"
             );
         }
+
         let died = json!({"failure_reason": "max-attempts-exceeded"});
         assert_eq!(
             changes(Some(&json!({"failure_reason": 2})), Some(&died)),
@@ -114,6 +118,7 @@ mod tests {
         let before = json!({"scheduled_for": "2026-11-30T12:00:00.5+00:00", "status": 32769});
         let same = json!({"scheduled_for": "2026-11-30T12:00:00.500000Z", "status": 32769});
         assert!(changes(Some(&before), Some(&same)).is_empty());
+
         let parked = json!({"scheduled_for": "infinity"});
         assert_eq!(
             changes(Some(&before), Some(&parked)),

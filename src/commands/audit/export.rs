@@ -27,11 +27,13 @@ impl Export {
         if context.console.layout().format == Format::Table {
             context.console.layout_mut().format = Format::Ndjson;
         }
+
         let first = context
             .store
             .read_bare(async |tx| audit::records(tx, 0, since.as_ref(), CHUNK).await)
             .await?;
         context.adopt_server_clock();
+
         let Context { console, store, .. } = context;
         let mut writer = console.report(&KIND)?;
         let mut records = first;
@@ -43,6 +45,7 @@ impl Export {
                 .read_bare(async |tx| audit::records(tx, last, since.as_ref(), CHUNK).await)
                 .await?;
         }
+
         let count = writer.count();
         writer
             .finish(None, &Summary::new())

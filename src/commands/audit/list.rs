@@ -94,10 +94,12 @@ impl List {
             idle: hides_idle.then_some(false),
             fair_to_actors: false,
         };
+
         let hidden = OperationFilter {
             idle: Some(true),
             ..filter.clone()
         };
+
         let mut changes = Operations::new(
             context,
             filter,
@@ -107,14 +109,17 @@ impl List {
         let status = listing::run(context, &mut changes, &self.page).await?;
         let first_hidden =
             async |tx: &mut ReadTx<'_>| audit::list(tx, &hidden, TimeOrder::Newest, None, 1).await;
+
         if hides_idle && !context.store.read_bare(first_hidden).await?.is_empty() {
             context
                 .console
                 .note("unattended runs that changed nothing are hidden; use --all to show them");
         }
+
         if changes.showed_own {
             context.next_step("to undo your last change", &command!("undo"));
         }
+
         Ok(status)
     }
 }
@@ -137,9 +142,11 @@ pub async fn operations(
     let empty_note = "No operations are awaiting approval, planned or running.";
     let mut open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &mut open, page).await?;
+
     if let Some((id, state)) = open.unfinished {
         next_steps::print(context.console, &steps_to_finish(id, &state));
     }
+
     Ok(status)
 }
 
@@ -202,6 +209,7 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
     if row.action == Action::Look.name() {
         return looks::count(&row.selection);
     }
+
     let past = row.action.parse().map_or("done", Action::past);
     let counts = [
         (row.done, past),
@@ -213,6 +221,7 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
     let some: Vec<String> = some
         .map(|(count, what)| format!("{count} {what}"))
         .collect();
+
     if some.is_empty() {
         "nothing to do".to_owned()
     } else {
@@ -236,6 +245,7 @@ fn details(row: &Operation) -> Vec<String> {
         .as_str()
         .filter(|_| row.action == Action::Undo.name());
     let undoes = undoes.map(|operation| format!("undoes {operation}"));
+
     let undone = row.undone.map(|undone| {
         if undone >= row.done {
             "later undone".to_owned()
@@ -243,12 +253,14 @@ fn details(row: &Operation) -> Vec<String> {
             format!("{undone} of {} later undone", row.done)
         }
     });
+
     let repair = row.parameters["repair"]
         .as_str()
         .filter(|_| row.action == Action::Reconcile.name());
     let repair = repair.map(|repair| format!("repair: {repair}"));
     let more = command!("audit show {}", row.operation_id).line();
     let reason = format!("{}{ticket}", row.reason);
+
     [
         Some(reason),
         repair,

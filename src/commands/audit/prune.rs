@@ -78,16 +78,19 @@ impl Prune {
         if older_than < LEAST_RETENTION {
             return Err(Error::usage("saved rows must be kept for at least one day"));
         }
+
         let plan = context
             .store
             .read(async |tx| read_plan(tx, older_than).await)
             .await?;
+
         for (why, images) in &plan.stay {
             context.console.note(&format!(
                 "keeping the saved rows of {}: {why}",
                 counted(*images, "item", "items")
             ));
         }
+
         let age = json!({"older_than_seconds": older_than.as_secs()});
         step.service(&plan.service)
             .items(planned(&plan.parts))
@@ -118,12 +121,14 @@ async fn prune(
             named,
             ..request.clone()
         };
+
         let work = async |tx: &mut AuditedTx<'_>| {
             let pruned = retention::prune(tx, older_than, &batch).await?;
             let outcomes = outcomes_of(&pruned);
             done.extend(pruned);
             Ok(outcomes)
         };
+
         let settled = context
             .store
             .mutate(&request, Mode::Apply, work)
@@ -137,8 +142,10 @@ async fn prune(
                      rest",
                 )
             })?;
+
         operations.push(settled.operation_id);
     }
+
     let operation_id = operations.last().copied().unwrap_or(request.operation_id);
     let conclusion = OneStep::report(
         context,
@@ -148,16 +155,19 @@ async fn prune(
             outcomes: outcomes_of(&done),
         },
     )?;
+
     if operations.len() > 1 {
         let all = operations
             .iter()
             .map(Uuid::to_string)
             .collect::<Vec<_>>()
             .join(" ");
+
         context
             .console
             .note(&format!("pruned in {} operations: {all}", operations.len()));
     }
+
     Ok(if operations.is_empty() {
         context.status_of_list(0).into()
     } else {
@@ -178,6 +188,7 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
             None => candidates.push((part.images, part)),
         }
     }
+
     for batch in candidates.chunks(PARTS) {
         let keys: Vec<PartKey> = batch.iter().map(|(_, part)| part.key()).collect();
         let needed = retention::needed(tx, &keys).await?;
@@ -185,17 +196,20 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
             let kept = needed
                 .get(&part.key())
                 .map_or(0, |items| items.len() as i64);
+
             if kept > 0 {
                 *plan
                     .stay
                     .entry("their messages are waiting or dead-lettered".to_owned())
                     .or_default() += kept;
             }
+
             if *images > kept {
                 plan.parts.push((part.clone(), images - kept));
             }
         }
     }
+
     Ok(plan)
 }
 
@@ -227,6 +241,7 @@ fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
         }
         room -= images;
     }
+
     batches
 }
 
@@ -240,6 +255,7 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
             None => outcomes.push((Outcome::new(named, ItemResult::Pending, ""), *images)),
         }
     }
+
     let describe = |(outcome, images): (Outcome, i64)| Outcome {
         message: format!(
             "would delete the saved rows of {}",
@@ -247,6 +263,7 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
         ),
         ..outcome
     };
+
     outcomes.into_iter().map(describe).collect()
 }
 
@@ -267,6 +284,7 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             None => sums.push((part.operation_id, part.images, part.kept, refused)),
         }
     }
+
     let describe = |(operation, images, kept, refused): (Uuid, i64, i64, Option<&str>)| {
         let stays = match (why_it_stays(refused), kept) {
             (Some(why), _) => format!("; kept the rest: {why}"),
@@ -278,6 +296,7 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
         } else {
             ItemResult::Skipped
         };
+
         Outcome {
             code: refused.map(str::to_owned).filter(|_| images == 0),
             after: json!({"images": images, "kept": kept}),
@@ -291,5 +310,6 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             )
         }
     };
+
     sums.into_iter().map(describe).collect()
 }

@@ -62,6 +62,7 @@ impl Show {
             if found.is_empty() {
                 unknown.push(id.to_string());
             }
+
             for recorded in found {
                 let operation_id = recorded.operation.operation_id;
                 // Two ids may have been changed by one operation.
@@ -79,6 +80,7 @@ impl Show {
                 }
             }
         }
+
         if self.message_ids {
             print_message_ids(context, &shown)?;
             return Ok(warn_of_unknown(
@@ -88,12 +90,14 @@ impl Show {
                 &unknown,
             ));
         }
+
         let payload = Payload::for_record(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&shown)
                 .record(context, &self.look.why(&context.settings))
                 .await;
         }
+
         let changes: Vec<_> = shown
             .iter()
             .map(|it| &it.operation)
@@ -103,6 +107,7 @@ impl Show {
             [operation] if can_be_undone(operation) => Some(operation.operation_id),
             _ => None,
         };
+
         let rows: Vec<OperationRow> = shown
             .into_iter()
             .map(
@@ -125,6 +130,7 @@ impl Show {
                             operation.operation_id
                         ));
                     }
+
                     if operation.action == Action::Look.name() {
                         more.push(format!(
                             "{}: {}",
@@ -132,6 +138,7 @@ impl Show {
                             looks::describe_selection(&operation.selection)
                         ));
                     }
+
                     if let Some(pruned) = pruned {
                         let id = operation.operation_id;
                         let images = pruned.images;
@@ -140,10 +147,12 @@ impl Show {
                             counted(images, "item", "items")
                         ));
                     }
+
                     let items = items
                         .into_iter()
                         .map(|item| ItemRow::new(item, &payload))
                         .collect();
+
                     OperationRow {
                         operation,
                         items,
@@ -154,12 +163,15 @@ impl Show {
             .collect();
         let any_known = !rows.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
+
         for note in more {
             context.console.note(&note);
         }
+
         if let Some(id) = undoable {
             context.next_step("to undo it", &command!("undo {id}"));
         }
+
         Ok(warn_of_unknown(context, status, any_known, &unknown))
     }
 
@@ -175,6 +187,7 @@ impl Show {
         };
         let limit = self.limit;
         let raw = self.raw;
+
         context
             .store
             .read_bare(async |tx| {
@@ -192,6 +205,7 @@ impl Show {
                     };
                     let approval = approval
                         .and_then(|operation| approver::approval_status(&operation, tx.now()));
+
                     found.push(RecordedOperation {
                         operation,
                         items,
@@ -230,12 +244,14 @@ impl Show {
             pending,
             ..
         } = operation;
+
         let counts = [
             ("done", done),
             ("skipped", skipped),
             ("failed", failed),
             ("pending", pending),
         ];
+
         counts
             .iter()
             .filter(|(name, _)| self.results.iter().any(|result| result == name))
@@ -292,6 +308,7 @@ fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> 
         .flat_map(|recorded| &recorded.items)
         .filter(|item| item.result == "done");
     let ids: BTreeSet<Uuid> = changed.filter_map(|item| item.message_id).collect();
+
     context
         .console
         .print(&ids.iter().map(|id| format!("{id}\n")).collect::<String>())
@@ -308,12 +325,14 @@ fn warn_of_unknown(
             .console
             .warn(&format!("no changes found for {id} in the audit log"));
     }
+
     if !any_known && !unknown.is_empty() {
         context.console.note(&format!(
             "run {} to list recorded changes",
             command!("audit list")
         ));
     }
+
     status_of_shown(status, any_known, !unknown.is_empty())
 }
 

@@ -42,6 +42,7 @@ impl Verify {
         let progress = context.console.progress("verifying audit log", None);
         let broken = verify(&mut context.store, &mut verified, &progress).await?;
         drop(progress);
+
         let verification = Verification { verified, broken };
         context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
         match verification.broken {
@@ -60,6 +61,7 @@ impl Verify {
                     (None, Some(operation)) => format!("operation {operation}"),
                     (None, None) => "the end".to_owned(),
                 };
+
                 Err(Error::new(
                     ExitStatus::Failed,
                     format!("the audit log was altered at {place}: {problem}"),
@@ -87,6 +89,7 @@ async fn verify(
             problem: "the row that marks the end of the audit log is missing".to_owned(),
         }));
     };
+
     progress.begin(head.sequence.unsigned_abs());
     progress.say("step 1 of 2");
     let mut chain = Chain::default();
@@ -103,13 +106,16 @@ async fn verify(
         if records.is_empty() {
             break;
         }
+
         broken = follow(&mut chain, &records, verified);
         progress.set(verified.count.unsigned_abs());
     }
+
     // Later records vouch for pruned images, so the chain must be verified before the contents.
     let valid_up_to = broken.is_some().then_some(chain.sequence());
     progress.begin(chain.sequence().unsigned_abs());
     progress.say("step 2 of 2");
+
     for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
         let last = chain.sequence().min(first + CHUNK - 1);
         if let Some(found) = store
@@ -118,11 +124,14 @@ async fn verify(
         {
             return Ok(Some(broken_content(found)));
         }
+
         progress.set(last.unsigned_abs());
     }
+
     if broken.is_some() {
         return Ok(broken);
     }
+
     let last_stored = head.last.unwrap_or(0);
     let end = if last_stored > head.sequence {
         Err((head.sequence + 1, Break::Head))
@@ -132,6 +141,7 @@ async fn verify(
     if let Err((sequence, found)) = end {
         return Ok(Some(broken_link(sequence, found, None)));
     }
+
     let unrecorded = store
         .read_bare(async |tx| audit::unrecorded(tx).await)
         .await?;
@@ -154,6 +164,7 @@ fn follow(
             let operation = (record.sequence == sequence).then_some(record.operation_id);
             return Some(broken_link(sequence, found, operation));
         }
+
         let place = (record.sequence, record.recorded_at);
         verified.first.get_or_insert(place);
         verified.last = Some(place);
@@ -181,6 +192,7 @@ fn broken_content(difference: Difference) -> Alteration {
             difference.columns.as_deref().unwrap_or("an unknown column")
         ),
     };
+
     Alteration {
         sequence: Some(difference.sequence),
         operation_id: Some(difference.operation_id),

@@ -56,6 +56,7 @@ impl Flags {
         if self.ack.is_none() {
             return Ok(None);
         }
+
         let flags = ChangeFlags {
             reason: self.reason.clone(),
             ticket: self.ticket.clone(),
@@ -65,6 +66,7 @@ impl Flags {
         };
         let step = OneStep::new(context, Action::Acknowledge, &flags)?.prompt(Prompt::OnTerminal);
         context.store.scope().single()?;
+
         let until = Moment::new(
             "--until",
             self.until.clone(),
@@ -92,6 +94,7 @@ impl AckRequest {
                 "{name} is OK, so there is nothing to acknowledge"
             )));
         }
+
         let parameters = json!({
             "check": name,
             "until": until,
@@ -99,6 +102,7 @@ impl AckRequest {
             "state": finding.state.word(),
             "numbers": numbers(&finding.measured),
         });
+
         let state = finding.state.name();
         let message = &finding.message;
         let message = format!("{state}, silenced until {until} unless it gets worse: {message}");
@@ -112,12 +116,14 @@ impl AckRequest {
             .selection(json!({"check": name}))
             .parameters(parameters);
         let conclusion = step.write(context, async |_| Ok(())).await?;
+
         if conclusion.made.is_some() {
             let sooner = command!("check --ack {name} --until +1s");
             context
                 .console
                 .note(&format!("to end the silence early: {sooner}"));
         }
+
         Ok(conclusion)
     }
 }

@@ -60,6 +60,7 @@ pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Ale
                 .map_or((&finding.message, &finding.command), |need| {
                     (&need.text, &need.command)
                 });
+
             let remedy = finding
                 .need
                 .as_ref()
@@ -69,6 +70,7 @@ pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Ale
                 .measured
                 .iter()
                 .filter(|one| one.unit == Unit::Count && one.state() != State::Ok);
+
             Problem {
                 key: Some(format!("{}{}", origin(finding, several, '/'), finding.name)),
                 state: finding.state,
@@ -86,12 +88,14 @@ pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Ale
                 ),
             }
         });
+
     let acknowledged = findings
         .iter()
         .filter(|finding| finding.acknowledged.is_some());
     let notes = acknowledged
         .map(|finding| describe(finding, several))
         .collect();
+
     Alert {
         problems: problems.collect(),
         notes,
@@ -149,6 +153,7 @@ pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> Exit
             state.name(),
             plain(&error.with_causes())
         );
+
         // If printing fails, the exit code still carries the state.
         let _ = console.print(&text);
     } else {
@@ -163,10 +168,12 @@ fn text(several: bool, worst: State, mut findings: Vec<Finding>) -> String {
         .flat_map(|finding| labelled(finding, several))
         .collect();
     findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
+
     let lines: Vec<String> = findings
         .iter()
         .map(|finding| format!("{}\n", line(finding, several)))
         .collect();
+
     let first = match findings.as_slice() {
         [only] => line(only, several),
         [first, ..] if worst != State::Ok => {
@@ -179,11 +186,13 @@ fn text(several: bool, worst: State, mut findings: Vec<Finding>) -> String {
         }
         _ => tally(&findings),
     };
+
     let rest = if findings.len() > 1 {
         lines.concat()
     } else {
         String::new()
     };
+
     format!(
         "WHIZBANG {}: {first} | {}\n{rest}",
         worst.name(),
@@ -199,6 +208,7 @@ fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
         } else {
             ""
         };
+
         vec![
             markdown::text(&format!(
                 "{}{}",
@@ -214,10 +224,12 @@ fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
             },
         ]
     };
+
     let table = markdown::table(
         &["Check", "State", "Result", "Command"],
         findings.iter().map(row),
     );
+
     format!(
         "**{}**: {}\n\n{table}",
         worst(&findings).name(),
@@ -240,6 +252,7 @@ fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
             one.clone()
         }
     };
+
     finding
         .measured
         .iter()
@@ -258,12 +271,14 @@ fn tally(findings: &[Finding]) -> String {
             .filter(|finding| finding.acknowledged.is_none() && finding.state == state)
             .count()
     };
+
     let mut parts: Vec<String> = State::ALL
         .into_iter()
         .rev()
         .filter(|state| count(*state) > 0)
         .map(|state| format!("{} {}", count(state), state.word()))
         .collect();
+
     let acknowledged = findings
         .iter()
         .filter(|finding| finding.acknowledged.is_some())
@@ -271,6 +286,7 @@ fn tally(findings: &[Finding]) -> String {
     if acknowledged > 0 {
         parts.push(format!("{acknowledged} acknowledged"));
     }
+
     parts.join(", ")
 }
 
@@ -293,6 +309,7 @@ fn describe(finding: &Finding, several: bool) -> String {
             plain(&by.reason)
         )
     });
+
     let name = finding.name;
     let state = finding.state.name();
     let message = plain(&finding.message);
@@ -324,6 +341,7 @@ fn summary(worst: State, findings: &[Finding]) -> Summary {
             json!(findings.iter().filter(of).count()),
         );
     }
+
     let acknowledged = findings
         .iter()
         .filter(|finding| finding.acknowledged.is_some())

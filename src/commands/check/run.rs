@@ -88,16 +88,19 @@ impl Check {
                 "--ack can't be combined with other check names",
             ));
         }
+
         let names = acknowledged.map_or_else(|| self.names.clone(), |name| vec![name.to_owned()]);
         let probes = chosen(&names);
         let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
         context.console.layout().shown(&report::KIND)?;
+
         if let Some(ack_request) = self.acknowledge.ack_request(context)? {
             context.store.set_depth(Depth::Complete);
             let finding = self.findings(context, &probes, &overrides).await?.pop();
             let finding = finding.ok_or_else(|| Error::bug("the check returned no result"))?;
             return ack_request.run(context, &finding).await;
         }
+
         let findings = self
             .conclusive_findings(context, &probes, &overrides)
             .await?;
@@ -106,6 +109,7 @@ impl Check {
             .map(|finding| finding.service.as_str())
             .collect();
         services.dedup();
+
         let subject = format!(
             "{} on {}",
             services.join(", "),
@@ -119,6 +123,7 @@ impl Check {
         if self.acknowledge.name().is_some() {
             return Err(fleet.needs_profile("check --ack"));
         }
+
         let probes = chosen(&self.names);
         let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
         let for_people = fleet.console.layout().is_for_people();
@@ -128,6 +133,7 @@ impl Check {
             depth::warn(context);
             findings
         });
+
         let mut findings = Vec::new();
         for Answer { profile, value } in answers {
             findings.extend(value.into_iter().map(|finding| Finding {
@@ -135,6 +141,7 @@ impl Check {
                 ..finding
             }));
         }
+
         for (profile, error) in fleet.failures() {
             findings.push(Finding::of_failure(
                 profile,
@@ -142,6 +149,7 @@ impl Check {
                 report::state_of(error, self.unreachable()),
             ));
         }
+
         fleet.pass_on_remarks();
         let alert = report::alert(
             format!("fleet {}", fleet.name()),
@@ -181,6 +189,7 @@ impl Check {
         };
         let rounds = round::run_checks(&mut context.store, &options, probes, overrides).await?;
         context.adopt_server_clock();
+
         Ok(rounds
             .into_iter()
             .flat_map(|round| round.findings)

@@ -22,6 +22,7 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
     let Some((cursor, words)) = words.split_first() else {
         return String::new();
     };
+
     // These shells pass words with their quotes.
     let as_typed = ["bash", "powershell"].contains(&shell);
     let words: Vec<String> = words
@@ -34,10 +35,12 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
             }
         })
         .collect();
+
     let cursor = cursor
         .parse()
         .unwrap_or(words.len())
         .clamp(1, words.len() + 1);
+
     // Some shells leave out a last word that is empty.
     let mut before: Vec<OsString> = words
         .iter()
@@ -46,16 +49,19 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
         .take(cursor)
         .collect();
     leave_out_connection(&mut before);
+
     let begun = before.last().is_some_and(|word| !word.is_empty());
     let last = before.len().saturating_sub(1);
     let folder = env.working_folder().to_owned();
     let mut program = with_values(program, Completer::new(connection(&words), env));
     let mut found = complete(&mut program, before, last, Some(&folder)).unwrap_or_default();
+
     // Offer flags only if the user has started typing one, or there is nothing else.
     let is_flag = |one: &CompletionCandidate| one.get_value().to_string_lossy().starts_with('-');
     if !begun && found.iter().any(|one| !is_flag(one)) {
         found.retain(|one| !is_flag(one));
     }
+
     found.iter().map(|one| line(shell, one)).collect()
 }
 
@@ -77,6 +83,7 @@ fn line(shell: &str, candidate: &CompletionCandidate) -> String {
         ),
         _ => (value.into_owned(), '\t', about.into_owned()),
     };
+
     if about.is_empty() {
         format!("{value}\n")
     } else {
@@ -129,6 +136,7 @@ fn connection(words: &[String]) -> SettingsFlags {
             flags.all_schemas = true;
             continue;
         }
+
         let (flag, value) = word
             .split_once('=')
             .map_or((word, None), |(flag, value)| (flag, Some(value)));
@@ -142,12 +150,14 @@ fn connection(words: &[String]) -> SettingsFlags {
         else {
             continue;
         };
+
         match flag {
             "--database-url" => flags.database_url = Some(value),
             "--profile" => flags.profile = Some(value),
             _ => flags.schemas.push(value),
         }
     }
+
     flags
 }
 

@@ -40,6 +40,7 @@ pub fn script(shell: Shell, program: &str) -> String {
         Shell::Elvish => include_str!("scripts/elvish"),
         _ => include_str!("scripts/powershell"),
     };
+
     script
         .replace("PROGRAM", program)
         .replace("FUNCTION", &program.replace('-', "_"))

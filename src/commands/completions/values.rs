@@ -98,6 +98,7 @@ fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> cla
         }
         None => argument,
     });
+
     known.mut_subcommands(|command| {
         let path = format!("{path} {}", command.get_name());
         attach(command, path.trim_start(), completer)
@@ -152,6 +153,7 @@ impl Completer {
             ValueKind::Reasons => Some(reasons(self.query(values).unwrap_or_default())),
             _ => self.query(values),
         };
+
         found.unwrap_or_default()
     }
 
@@ -182,6 +184,7 @@ impl Completer {
             };
             tokio::time::timeout_at(self.until, query).await
         });
+
         // A pending DNS lookup must not delay the answer.
         runtime.shutdown_background();
         Some(found.ok()?.ok()?.into_iter().flatten().collect())
@@ -202,6 +205,7 @@ async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCa
                     format!("{count} dead letters")
                 }
             };
+
             Ok(totals
                 .into_iter()
                 .map(|(reason, count)| offer(reason.to_string(), &about(count)))
@@ -227,6 +231,7 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
         MAX_CANDIDATES,
     )
     .await?;
+
     let now = tx.now();
     let offer = |letter: Decoded<DeadLetter>| {
         let letter = letter.read()?;
@@ -235,6 +240,7 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
         let about = format!("{died}, {}: {error}", short_type(&letter.message_type));
         Some(offer(letter.dead_letter_id.to_string(), &about))
     };
+
     Ok(newest
         .into_iter()
         .filter_map(|(_, letter)| offer(letter))
@@ -250,6 +256,7 @@ async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandi
         ..BlockedFilter::default()
     };
     let found = streams::blocked(tx, &filter, None, &around, MAX_CANDIDATES).await?;
+
     let offer = |lane: streams::Blocked| {
         let stream = lane.stream_id();
         let head = lane.head.read()?;
@@ -265,8 +272,10 @@ async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandi
         } else {
             head.row.message_id
         };
+
         Some(offer(id.to_string(), &about))
     };
+
     Ok(found.lanes.into_iter().filter_map(offer).collect())
 }
 
@@ -279,6 +288,7 @@ async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCa
         ..OperationFilter::default()
     };
     let mut found = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
+
     if ended {
         let newest = audit::list(
             tx,
@@ -288,16 +298,19 @@ async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCa
             MAX_CANDIDATES,
         )
         .await?;
+
         let known: Vec<_> = found
             .iter()
             .map(|operation| operation.operation_id)
             .collect();
+
         found.extend(
             newest
                 .into_iter()
                 .filter(|operation| !known.contains(&operation.operation_id)),
         );
     }
+
     let now = tx.now();
     let offer = |one: Operation| {
         let about = format!(
@@ -307,8 +320,10 @@ async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCa
             one.started_at.ago(now),
             one.reason
         );
+
         offer(one.operation_id.to_string(), &about)
     };
+
     Ok(found.into_iter().map(offer).collect())
 }
 
@@ -333,6 +348,7 @@ fn invariants(settings: &Settings) -> Vec<CompletionCandidate> {
         .value
         .iter()
         .map(|invariant| offer(&invariant.name, ""));
+
     configured
         .chain(
             BuiltIn::ALL

@@ -28,6 +28,7 @@ impl Check {
         summary.insert("warnings".to_owned(), json!(warnings));
         summary.insert("problems".to_owned(), json!(problems));
         console.emit(&KIND, &findings, None, &summary)?;
+
         Ok(if problems > 0 {
             ExitStatus::Config
         } else {

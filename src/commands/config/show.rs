@@ -24,6 +24,7 @@ impl Show {
         let room = layout
             .width
             .filter(|_| layout.is_for_people() && !self.origin);
+
         // Never truncate values, because people copy them.
         layout.wide = true;
         layout.width = None;
@@ -34,6 +35,7 @@ impl Show {
         {
             layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
         }
+
         let settings = settings.describe();
         let names = settings
             .iter()
@@ -41,6 +43,7 @@ impl Show {
             .max()
             .unwrap_or_default()
             + GAP;
+
         let rows = settings
             .into_iter()
             .flat_map(|row| lines(row, room.map(|room| room.saturating_sub(names))));
@@ -61,6 +64,7 @@ fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
     ) else {
         return vec![row];
     };
+
     let keys = [row.key].into_iter().chain(std::iter::repeat(""));
     let lines = keys.zip(wrap(list, room));
     lines

@@ -59,9 +59,11 @@ impl Demo {
                 )),
             );
         }
+
         if matches!(self.command, None | Some(Command::Start { .. })) {
             server::programs(console)?;
         }
+
         let place = DemoPaths::of(env)?;
         match &self.command {
             Some(Command::Status) => server::report(console, &place),

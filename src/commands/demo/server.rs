@@ -86,13 +86,16 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
         if !allowed && !console.interactive() {
             return Ok(false);
         }
+
         console.note("The demo runs its own PostgreSQL server, but PostgreSQL is not installed.");
         console.note(&format!("To install it: {installation}"));
         if let Some(side_effects) = installation.side_effects {
             console.note(side_effects);
         }
+
         Ok(allowed || confirm("Install it now?")?)
     };
+
     packages::ensure(&[Package::Server], Binaries::look, agree).map(drop)
 }
 
@@ -109,6 +112,7 @@ pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool)
             (Server::start(&spec(place))?, true)
         }
     };
+
     if started || fresh || !incident::exists(&server).await? {
         if !started {
             console.note("The demo server is already running. Creating a new incident.");
@@ -120,6 +124,7 @@ pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool)
              --fresh",
         );
     }
+
     incident::keep_alive(&server).await?;
     place.write_config(&server)?;
     Ok(server)
@@ -146,6 +151,7 @@ pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Re
         }
         None => console.note("The demo server is not running."),
     }
+
     place.remove_config()?;
     if delete {
         place.delete_data()?;
@@ -170,6 +176,7 @@ pub(super) fn report(console: &mut Console, place: &DemoPaths) -> Result<ExitSta
         None,
         &Map::new(),
     )?;
+
     Ok(ExitStatus::Ok)
 }
 

@@ -30,6 +30,7 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
     let mut tour_ids = incident::tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
+
     // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
@@ -41,6 +42,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         {
             break;
         }
+
         let words = (step.words)(&tour_ids);
         console.print_styled(&heading(
             number + 1,
@@ -48,12 +50,14 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
             &words,
             console.layout().colour,
         ))?;
+
         let mut command = Command::new(&program);
         // A step gets no standard input, so that it cannot wait for an answer.
         command
             .arg0(printed::program())
             .args(&words)
             .stdin(Stdio::null());
+
         for (name, _) in env::vars_os() {
             let shown = name.to_string_lossy();
             let is_setting = ["WHIZBANG_", "PG"]
@@ -63,6 +67,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
                 command.env_remove(&name);
             }
         }
+
         let mut child = command.spawn().context("could not run whizbang")?;
         // A canary waits for its messages to be processed.
         let needs_worker = words.iter().any(|word| word == "--canary");
@@ -78,8 +83,10 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         if !succeeded {
             failed.push(number + 1);
         }
+
         tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
     }
+
     // Someone who runs this through cargo may not have installed it.
     let program = if env::var_os("CARGO").is_some() {
         "cargo run --"
@@ -87,9 +94,11 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         printed::program()
     };
     console.print(&closing(program))?;
+
     if failed.is_empty() {
         return Ok(ExitStatus::Ok);
     }
+
     let steps: Vec<String> = failed.iter().map(ToString::to_string).collect();
     Err(Error::new(
         ExitStatus::Failed,
@@ -109,11 +118,13 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
     let Some(server) = server else {
         return Ok(waiting.await);
     };
+
     let (succeeded, worked) = tokio::join!(
         waiting,
         work(server, Until::Over(TIME_LIMIT), || ended.get())
     );
     worked?;
+
     // The step ends as soon as it has replayed its last messages, so they may still be waiting.
     work(server, Until::Idle(TIME_LIMIT), || false).await?;
     Ok(succeeded)
@@ -132,6 +143,7 @@ fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
     };
     let line: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     let gap = if number == 1 { "" } else { "\n" };
+
     format!(
         "{gap}{bold}[{number}/{}] {why}{bold:#}\n{command}$ {} {}{command:#}\n",
         STEPS.len(),
@@ -160,6 +172,7 @@ fn closing(program: &str) -> String {
         ("demo stop", "stop the server"),
     ];
     let lines = next.map(|(words, what)| format!("  {program} {words:<28}  {what}\n"));
+
     format!(
         "\nThe demo server is still running, so you can try any command:\n\n{}\n\
          To handle the rest of the incident from one screen, run:\n\n  {program} --profile demo watch\n",

@@ -57,6 +57,7 @@ pub(super) async fn work(
     })?;
     let mut interrupt =
         signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
+
     let (until, end) = match time {
         Some(time) => (Until::Over(time), format!("for {}", exact(time))),
         None => (
@@ -64,12 +65,15 @@ pub(super) async fn work(
             "until none are ready to run".to_owned(),
         ),
     };
+
     console.note(&format!(
         "Processing messages {end}. Press Ctrl-C to stop early."
     ));
+
     let interrupted = Flag::new(false);
     let working = work::work(&server, until, || interrupted.get());
     tokio::pin!(working);
+
     let tally = loop {
         tokio::select! {
             tally = &mut working => break tally?,
@@ -81,5 +85,6 @@ pub(super) async fn work(
         "Run {} to see what is left.",
         command!("overview --profile demo")
     ));
+
     Ok(ExitStatus::Ok)
 }

@@ -37,6 +37,7 @@ impl Campaigns {
                 ))
             })
             .await?;
+
         let mut rows = Vec::new();
         let mut without = Vec::new();
         let mut held = false;
@@ -45,6 +46,7 @@ impl Campaigns {
                 without.push(service);
                 continue;
             };
+
             held |= releases && cohorts.iter().any(|cohort| cohort.held > 0);
             rows.extend(
                 cohorts
@@ -52,6 +54,7 @@ impl Campaigns {
                     .map(|cohort| InService::new(&service, cohort)),
             );
         }
+
         let empty = rows.is_empty() && without.is_empty();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in without {
@@ -60,11 +63,13 @@ impl Campaigns {
                  September 2026"
             ));
         }
+
         if empty {
             context
                 .console
                 .note("the service has no campaigns, and no dead letters are waiting for one");
         }
+
         if held {
             let release = command!("dlq release-cohort FINGERPRINT");
             context.console.note(&format!(
@@ -72,6 +77,7 @@ impl Campaigns {
                  a campaign"
             ));
         }
+
         Ok(status)
     }
 }

@@ -51,6 +51,7 @@ impl Diff {
         let mut seen = ViewedMessages::default();
         let left = find(context, self.left).await?;
         left.mark_seen(&mut seen);
+
         let mut notes = Vec::from_iter(ambiguity_note(&left, self.left));
         let left_name = name(&left);
         let mut left_document = document(&left)?;
@@ -69,6 +70,7 @@ impl Diff {
                 event(context, &left.incarnation).await?
             }
         };
+
         let left = Value::Object(left_document);
         let right = Value::Object(right_document);
         let left_shown = payload.shown(&left);
@@ -84,6 +86,7 @@ impl Diff {
             },
             Numbers::ByValue,
         );
+
         let summary = Summary::from_iter([
             ("left".to_owned(), json!(left_name)),
             ("right".to_owned(), json!(right_name)),
@@ -92,12 +95,14 @@ impl Diff {
         let equal = found.is_empty();
         seen.record(context, &self.look.why(&context.settings))
             .await;
+
         let status = context.emit(&KIND, &found, &summary)?;
         notes.iter().for_each(|note| context.console.note(note));
         let outcome = if equal { "are equal" } else { "differ" };
         context.console.note(&format!(
             "{left_name} (left) and {right_name} (right) {outcome}"
         ));
+
         Ok(status)
     }
 }
@@ -115,6 +120,7 @@ async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Letter> {
         .store
         .read_each(async |tx| find_in(tx, id).await)
         .await?;
+
     found.into_iter().flatten().next().ok_or_else(|| {
         Error::new(
             ExitStatus::Conflict,
@@ -130,11 +136,13 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
     if let Some(odd) = odd.into_iter().find(|odd| odd.id == id || read.is_empty()) {
         return Err(Error::new(ExitStatus::Failed, odd.to_string()));
     }
+
     let own = read.iter().position(|row| row.letter.dead_letter_id == id);
     // The dead letters come newest first, so a message id picks its newest one.
     let Some(incarnation) = read.into_iter().nth(own.unwrap_or(0)) else {
         return Ok(None);
     };
+
     let letter_id = incarnation.letter.dead_letter_id;
     let mut bodies = incarnations::envelopes(tx, &[letter_id]).await?;
     let stored = bodies.remove(&letter_id).unwrap_or_default();
@@ -181,10 +189,12 @@ fn document(letter: &Letter) -> Result<Map<String, Value>> {
             parsed(letter.stored.body.as_deref())?,
         );
     }
+
     document.insert(
         "own_metadata".to_owned(),
         parsed(letter.stored.metadata.as_deref())?,
     );
+
     Ok(document)
 }
 
@@ -212,6 +222,7 @@ async fn event(
             command!("message show ID --payload")
         )));
     }
+
     let id = of.letter.source_id;
     let found = context
         .store
@@ -222,18 +233,21 @@ async fn event(
         return Err(Error::new(ExitStatus::Conflict, none)
             .hint("specify a second dead letter to compare with"));
     };
+
     if stored.body.is_none() {
         return Err(Error::new(
             ExitStatus::Conflict,
             format!("the body of event {id} is no longer in the event store"),
         ));
     }
+
     let mut document = Map::new();
     for (part, text) in [(BODY, &stored.body), (METADATA, &stored.metadata)] {
         if text.is_some() {
             document.insert(part.to_owned(), parsed(text.as_deref())?);
         }
     }
+
     Ok((format!("event {id}"), document))
 }
 
@@ -241,6 +255,7 @@ fn parsed(stored: Option<&str>) -> Result<Value> {
     let Some(text) = stored else {
         return Ok(Value::Null);
     };
+
     serde_json::from_str(text).map_err(|error| {
         Error::new(
             ExitStatus::Failed,

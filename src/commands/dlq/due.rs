@@ -49,6 +49,7 @@ impl Due {
                 command!("dlq list")
             )));
         }
+
         let mut list = DueLetters {
             filter,
             scan_notes: BTreeSet::new(),
@@ -142,10 +143,12 @@ impl listing::List for DueLetters {
         let now = tx.now();
         let rules = tx.capabilities().recovery();
         self.scan_notes.insert(scan_note(rules));
+
         if after.is_none() && instances::live(tx).await?.is_empty() {
             self.without_instance
                 .insert(tx.capabilities().service.clone());
         }
+
         if after.is_none()
             && tx.capabilities().reads("wh_dlq_probe_campaigns")
             && campaigns::any(tx).await?
@@ -157,6 +160,7 @@ impl listing::List for DueLetters {
                 .count();
             self.campaigns += running;
         }
+
         let found = due::list(
             tx,
             &self.filter,
@@ -171,6 +175,7 @@ impl listing::List for DueLetters {
             .into_iter()
             .zip(judgements)
             .map(|(row, judgement)| row.map(|row| (DueLetter::new(row, rules, now), judgement)));
+
         Ok(places.into_iter().zip(rows).collect())
     }
 
@@ -216,12 +221,14 @@ impl listing::List for DueLetters {
                 command!("dlq campaigns")
             )
         });
+
         let without_instance = self.without_instance.iter().map(|service| {
             format!(
                 "no instance of {service} is running, so its dead letters won't be recovered until \
                  one starts"
             )
         });
+
         self.scan_notes
             .iter()
             .cloned()

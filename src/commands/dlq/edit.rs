@@ -57,6 +57,7 @@ impl Edit {
                 Ok(conclusion) => conclusion.made.is_none(),
                 Err(error) => !ui::is_declined(error),
             };
+
             if draft.keep {
                 let path = draft.path().display().to_string();
                 context.console.warn(&format!(
@@ -65,6 +66,7 @@ impl Edit {
                 ));
             }
         }
+
         result
     }
 
@@ -82,6 +84,7 @@ impl Edit {
             .unwrap_or_default();
         let actor = context.actor()?.name;
         let redactor = redactor(&context.settings)?;
+
         // The message gets a new id, which has no observations yet.
         let options = Options {
             reset_observations: true,
@@ -104,6 +107,7 @@ impl Edit {
             else {
                 return Ok(None);
             };
+
             let mut seen = ViewedMessages::default();
             seen.add(&tx.capabilities().service, [message, letter]);
             Ok(edits::body(tx, letter).await?.map(|body| (body, seen)))
@@ -116,6 +120,7 @@ impl Edit {
             new_body: String::new(),
         };
         let mut changed = Vec::new();
+
         // No body means that there is an objection, which `changes::run` reports below.
         if let Some((old, seen)) = old {
             // A fleet run writes nothing to the audit log, not even a view, so it shows no values
@@ -130,6 +135,7 @@ impl Edit {
                 );
                 return Ok(Previewed::ready(1).into());
             }
+
             let before: Value = serde_json::from_str(&old).map_err(|error| {
                 Error::new(
                     ExitStatus::Conflict,
@@ -151,12 +157,14 @@ impl Edit {
                 },
                 Numbers::AsWritten,
             );
+
             if found.is_empty() {
                 context
                     .console
                     .note("the body is unchanged, so nothing was sent");
                 return Ok(Previewed::SKIPPED.into());
             }
+
             for difference in &found {
                 context.console.note(&if shows_values {
                     describe(difference)
@@ -164,6 +172,7 @@ impl Edit {
                     format!("{} would change", escape_terminal(&place(difference)))
                 });
             }
+
             changed = found.iter().map(place).collect();
             edit = edits::Edit {
                 message_id,
@@ -171,6 +180,7 @@ impl Edit {
                 new_body: after.to_string(),
             };
         }
+
         let note = format!(
             "edit: superseded by message {message_id}: {}{ticket}",
             why.reason
@@ -183,10 +193,12 @@ impl Edit {
             actor,
             note,
         };
+
         let named = NamedIds {
             ids: vec![self.id],
             malformed: Vec::new(),
         };
+
         changes::run(
             context,
             &verb,
@@ -214,13 +226,16 @@ impl Edit {
                     Error::usage(format!("could not read the --body file {file}")).because(error)
                 })?
             };
+
             return parse(&text)
                 .map_err(|why| Error::usage(format!("the body is not valid JSON: {why}")));
         }
+
         if !context.console.interactive() {
             return Err(Error::usage("can't open an editor without a terminal")
                 .hint("pass the new body with `--body FILE`, or `--body -` for standard input"));
         }
+
         let editor = context
             .env
             .var("VISUAL")
@@ -230,10 +245,12 @@ impl Edit {
             return Err(Error::usage("no editor is configured")
                 .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
+
         let draft = draft.insert(Draft::new(
             Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")),
             old,
         )?);
+
         loop {
             let edited = draft.edit(&editor);
             // The editor may have saved before it failed.
@@ -245,6 +262,7 @@ impl Edit {
                     .console
                     .warn(&format!("the body is not valid JSON: {why}")),
             }
+
             if !ui::confirm("edit it again?")? {
                 return Err(ui::declined());
             }
@@ -265,13 +283,16 @@ fn parse(text: &str) -> Result<Value, String> {
 /// (facts §3.6).
 fn in_envelope(before: &Value, after: Value) -> Result<Value> {
     const KEYS: [&str; 3] = ["id", "p", "h"];
+
     if KEYS.iter().any(|key| before.get(key).is_none()) {
         return Ok(after);
     }
+
     let missing: Vec<&str> = KEYS
         .into_iter()
         .filter(|key| after.get(key).is_none())
         .collect();
+
     match missing.first() {
         None => Ok(after),
         Some(_) if missing.len() == KEYS.len() => {
@@ -325,6 +346,7 @@ fn describe(difference: &Difference) -> String {
     };
     let before = value(&difference.left);
     let after = value(&difference.right);
+
     format!(
         "{}: {before} -> {after}",
         escape_terminal(&place(difference))

@@ -58,6 +58,7 @@ impl Export {
                     .hint("use `-o ndjson` or `-o csv`"));
             }
         };
+
         let (only, unknown, selection) = match self.ids {
             ids if ids.is_empty() => (
                 None,
@@ -73,6 +74,7 @@ impl Export {
                 )
             }
         };
+
         let filter = self.filter.filter(&context.settings)?;
         let mut file = self
             .to
@@ -90,6 +92,7 @@ impl Export {
         let all = async |tx: &mut ReadTx<'_>| {
             dead_letter_copies::count(tx, &filter, only.as_deref(), &admitted).await
         };
+
         // More dead letters may arrive before they are read, so a count of zero is treated as
         // unknown.
         let expected = context
@@ -98,6 +101,7 @@ impl Export {
             .await
             .ok()
             .filter(|count| *count > 0);
+
         let why = self.look.why(&context.settings);
         looks::record(context, &why, "", selection, expected).await;
         if form == Form::Csv {
@@ -110,8 +114,10 @@ impl Export {
                 columns.iter().map(|column| Some(column.name.as_str())),
                 &mut heading,
             );
+
             write(context, &heading)?;
         }
+
         // A progress bar would garble an export that goes to the terminal.
         let progress = (self.to.is_some() || !context.console.on_terminal())
             .then(|| context.console.progress("exporting dead letters", expected));
@@ -128,12 +134,15 @@ impl Export {
             write(context, &page.text)?;
             count += page.count;
             next = page.next;
+
             progress.iter().for_each(|progress| progress.set(count));
         }
+
         drop(progress);
         if let Some(file) = file {
             file.finish()?;
         }
+
         let place = self
             .to
             .as_ref()
@@ -143,11 +152,13 @@ impl Export {
             "exported {}{place}",
             counted(count, "dead letter", "dead letters")
         ));
+
         for id in &unknown {
             context
                 .console
                 .warn(&format!("no dead letter found for {id}"));
         }
+
         if let Some(path) = self.to.filter(|_| count > 0) {
             // Without our connection flags, because they belong in another database.
             let file = quote(&path.display().to_string());
@@ -156,6 +167,7 @@ impl Export {
                 program()
             ));
         }
+
         Ok(status_of_shown(
             context.status_of_list(count),
             count > 0,
@@ -187,11 +199,13 @@ async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
     let unknown = named.malformed.iter().cloned().chain(missing).collect();
     let mut letters = Vec::new();
     let mut known = BTreeSet::new();
+
     for named in found.into_values() {
         letters.extend(named.unreadable.iter().map(|letter| letter.dead_letter_id));
         letters.extend(named.found.iter().map(|found| found.letter.dead_letter_id));
         known.extend(named.found.iter().map(|found| found.letter.source_id));
     }
+
     known.extend(&letters);
     Ok(ResolvedIds {
         letters,

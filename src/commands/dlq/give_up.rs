@@ -28,6 +28,7 @@ impl GiveUp {
             .selection
             .run(context, &giving_up(author), &self.change)
             .await?;
+
         if conclusion.made.is_some() {
             context.next_step(
                 "to delete old ones later",

@@ -123,6 +123,7 @@ impl Histogram {
                 if !homes.insert(home.clone()) {
                     return Ok(None);
                 }
+
                 let mut tally = Tally::default();
                 // There can be as many streams as dead letters, so the database applies the limit.
                 let most = (by == GroupBy::Stream).then_some(i64::from(self.groups.limit));
@@ -133,24 +134,29 @@ impl Histogram {
                     total = counted.total;
                     tally.add(group(counted, by));
                 };
+
                 match by.column() {
                     Some(column) => {
                         dead_letter_counts::count(tx, &filter, column, most, take).await?
                     }
                     None => tenants::count(tx, &filter, |group| tally.add(group)).await?,
                 }
+
                 let mut histogram = tally.histogram(by.order(), limit);
                 if most.is_some() {
                     histogram.group_count = groups;
                     histogram.total = total;
                 }
+
                 for group in &mut histogram.groups {
                     group.key = group.key.take().map(|key| by.label(key));
                 }
+
                 Ok(Some((home, histogram)))
             })
             .await?;
         let histograms = histograms.into_iter().flatten().collect();
+
         histogram::print(
             context,
             &KIND,
@@ -176,6 +182,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         }
         _ => (counted.key.clone(), None),
     };
+
     let Counted {
         count,
         needs_decision,
@@ -183,6 +190,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         newest,
         ..
     } = counted;
+
     Group {
         key,
         example,

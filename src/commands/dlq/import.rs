@@ -55,6 +55,7 @@ impl Import {
                 "{name} contains no dead letters, so there is nothing to import"
             ));
         }
+
         if let Some(most) = self.max_items.filter(|&most| count as u64 > most) {
             return Err(Error::new(
                 ExitStatus::Conflict,
@@ -64,6 +65,7 @@ impl Import {
                 ),
             ));
         }
+
         check_values(context, &self.file, &lines, &ids).await?;
         let verb = Importing {
             lines,
@@ -72,6 +74,7 @@ impl Import {
             rerun: self.rerun,
             author,
         };
+
         let bulk = BulkFlags {
             max_items: self.max_items,
             chunk: Some(self.chunk),
@@ -91,5 +94,6 @@ fn absolute_path(name: String) -> String {
             .into_string()
             .ok()
     });
+
     path.flatten().unwrap_or(name)
 }

@@ -62,6 +62,7 @@ impl List {
                 ),
             );
         }
+
         if self.fail_if_new.is_some()
             && (self.sort == TimeOrder::Oldest || self.page.after.is_some())
         {
@@ -70,6 +71,7 @@ impl List {
                     .hint("remove `--sort` and `--after`"),
             );
         }
+
         self.filter.messages.warn_of_empty_text(context.console);
 
         let typed = self.filter.typed(&[]);
@@ -100,15 +102,18 @@ impl List {
         } else {
             ExitStatus::Found
         };
+
         for id in &shown {
             new.remove(id);
         }
+
         if let Some(example) = new.first() {
             context.console.warn(&format!(
                 "new dead letters not shown: {}, such as {example}",
                 new.len()
             ));
         }
+
         Ok(status)
     }
 }
@@ -174,6 +179,7 @@ impl listing::List for DeadLetters {
             })
         };
         let letters = rows.into_iter().zip(judgements).map(letter);
+
         Ok(positions.into_iter().zip(letters).collect())
     }
 
@@ -213,6 +219,7 @@ impl listing::List for DeadLetters {
         let Some(ListedLetter { letter, .. }) = first.as_read() else {
             return Vec::new();
         };
+
         vec![
             (
                 "show the first one",
@@ -240,6 +247,7 @@ pub fn next_cell(next: Next) -> Cell {
         Next::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
         _ => None,
     };
+
     WordAt {
         word: next.name(),
         shown: next.shown(),

@@ -35,20 +35,24 @@ impl Note {
             .unwrap_or_default()
             .trim()
             .to_owned();
+
         if text.is_empty() {
             return Err(Error::usage("the note is empty")
                 .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
         }
+
         if text == "-" || parse_uuid(&text).is_ok() {
             return Err(Error::usage(
                 "the note is missing; the last argument must be the note, not an ID",
             )
             .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
         }
+
         if contains_control(&text) {
             return Err(Error::usage("the note contains control characters")
                 .hint("use a single line of plain text"));
         }
+
         let author = Author::with_text(context, text.clone())?;
         let about = self
             .selection
@@ -56,6 +60,7 @@ impl Note {
             .first()
             .filter(|id| parse_uuid(id).is_ok())
             .cloned();
+
         let conclusion = self
             .selection
             .run(
@@ -70,6 +75,7 @@ impl Note {
         if let Some(id) = about.filter(|_| conclusion.made.is_some()) {
             context.next_step("to read the notes", &command!("dlq show {id}"));
         }
+
         Ok(conclusion)
     }
 }

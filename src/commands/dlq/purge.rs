@@ -45,9 +45,11 @@ impl Purge {
                  recovered, if applicable) over 90 days ago",
             ));
         }
+
         let selection =
             json!({"filter": self.filter.recorded(&context.settings), "finished": true});
         self.filter.messages.refuse_empty_text()?;
+
         let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
         let verb = Purging {
             options: PurgeOptions {
@@ -55,6 +57,7 @@ impl Purge {
             },
             guard: self.guard,
         };
+
         changes::run(
             context,
             &verb,

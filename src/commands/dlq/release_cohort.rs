@@ -45,12 +45,14 @@ impl ReleaseCohort {
                  flags",
             ));
         }
+
         let fingerprint = self.fingerprint.trim().to_owned();
         let author = Author::of(context, Action::ReleaseCohort, &self.change)?;
         let held = context
             .store
             .read(async |tx| campaigns::cohort(tx, &fingerprint).await)
             .await?;
+
         if held.is_empty() {
             return Err(Error::conflict(format!(
                 "the service is not holding any dead letters for error '{fingerprint}'"
@@ -60,6 +62,7 @@ impl ReleaseCohort {
                 command!("dlq campaigns")
             )));
         }
+
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
         let handover = Handover::new(self.handover, &context.settings);
@@ -71,6 +74,7 @@ impl ReleaseCohort {
             handover,
             author,
         };
+
         changes::run(
             context,
             &verb,

@@ -67,6 +67,7 @@ mod tests {
         let [link, real, pipe] = ["link", "real", "pipe"].map(|name| folder.path().join(name));
         std::os::unix::fs::symlink("real", &link).unwrap();
         nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+
         let found = [Uuid::from_u128(1)];
         assert_eq!(record(&link, &found).unwrap(), found.into());
         assert!(link.is_symlink() && record(&real, &found).unwrap().is_empty());

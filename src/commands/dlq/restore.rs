@@ -39,6 +39,7 @@ impl Restore {
             let selection = json!({"purge": self.purge, "ids": ids.len()});
             (Members::Ids(ids.into_iter().collect()), selection)
         };
+
         let verb = Restoring { purge: self.purge };
         changes::run(
             context,

@@ -40,6 +40,7 @@ impl RetryByService {
             handover: Handover::new(self.handover, &context.settings),
             author,
         };
+
         self.selection.run(context, &verb, &self.change).await
     }
 }

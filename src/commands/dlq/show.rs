@@ -78,6 +78,7 @@ impl Show {
         } else {
             BTreeMap::new()
         };
+
         let mut steps: Vec<Step> = Vec::new();
         let mut homes = BTreeSet::new();
         let mut known = BTreeSet::new();
@@ -89,6 +90,7 @@ impl Show {
             if !homes.insert(found.home.clone()) {
                 continue;
             }
+
             for row in std::mem::take(&mut found.incarnations) {
                 match row {
                     Decoded::Read(row) => {
@@ -98,11 +100,13 @@ impl Show {
                         if found.envelopes.contains_key(&id) {
                             bodies.add(&found.service, [message, id]);
                         }
+
                         let replay = replays.get(&id);
                         if steps.is_empty() {
                             steps =
                                 suggestions(id, message, replay, payload.is_some(), &found.service);
                         }
+
                         let details = details(row, &mut found, payload.as_ref(), replay);
                         rows.push(InService::new(&found.home, Decoded::Read(details)));
                     }
@@ -116,6 +120,7 @@ impl Show {
                     }
                 }
             }
+
             let closed = found.elsewhere.unreadable.iter();
             warnings.extend(closed.map(|schema| {
                 format!(
@@ -124,6 +129,7 @@ impl Show {
                 )
             }));
         }
+
         let missing: Vec<Uuid> = ids
             .iter()
             .copied()
@@ -138,16 +144,19 @@ impl Show {
                     .unwrap_or_else(|| format!("no dead letter found for {id}"))
             })
             .collect();
+
         unknown.extend(
             named
                 .malformed
                 .iter()
                 .map(|word| format!("'{word}' is not a valid ID")),
         );
+
         let any_known = !rows.is_empty();
         bodies
             .record(context, &self.payload.look.why(&context.settings))
             .await;
+
         let status = print(context, rows)?;
         warnings
             .iter()
@@ -178,6 +187,7 @@ fn suggestions(
             ("trace the message", command!("message show {message}")),
         ),
     ];
+
     let of = |(label, command): Step| (label, command.of(service));
     steps
         .into_iter()
@@ -194,6 +204,7 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
             Decoded::Unreadable(odd) => odd.id,
         })
         .collect();
+
     let mut stacks = BTreeMap::new();
     for row in &incarnations {
         if let Decoded::Read(Incarnation {
@@ -204,6 +215,7 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Se
             stacks.insert(id.clone(), incarnations::stack(tx, id).await?);
         }
     }
+
     Ok(ServiceLetters {
         service: tx.capabilities().service.clone(),
         home: tx.capabilities().dead_letter_home().to_owned(),
@@ -250,6 +262,7 @@ impl LetterDetails {
             .filter(|line| !line.is_empty())
             .unwrap_or("no error text");
         let attempts = counted(letter.attempts, "attempt", "attempts");
+
         format!(
             "{} was dead-lettered after {attempts}: {}",
             short_type(&name),
@@ -269,6 +282,7 @@ fn details(
         .stack_id
         .as_ref()
         .and_then(|id| found.stacks.get(id));
+
     LetterDetails {
         next: incarnation.letter.next(found.recovery),
         replay: replay.cloned(),
@@ -298,9 +312,11 @@ fn print(
         };
         written.map_err(output_failure)?;
     }
+
     writer
         .finish(None, &Summary::new())
         .map_err(output_failure)?;
+
     Ok(status)
 }
 
@@ -312,6 +328,7 @@ fn campaign((cohort, probe): &(Cohort, bool)) -> Option<String> {
     } else {
         ""
     };
+
     Some(format!(
         "{}, by build {}: {probe}{}",
         campaign.verdict.name(),

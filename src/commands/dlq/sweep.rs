@@ -51,25 +51,30 @@ impl Sweep {
                 ),
             );
         }
+
         let author = Author::of(context, Action::Sweep, &self.change)?;
         let selection =
             json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         self.filter.messages.refuse_empty_text()?;
+
         let members = Members::Swept(
             Box::new(self.filter.filter(&context.settings)?),
             generation.clone(),
         );
+
         context.console.warn(&format!(
             "the service requeues recovered messages at the end of their streams, and Whizbang \
              versions before October 2026 also drop the scope, event flag, flags, handler name, \
              envelope type and partition; {} with the same filter preserves more",
             command!("replay")
         ));
+
         let verb = Sweeping {
             options: SweepOptions { generation },
             handover: Handover::new(self.handover, &context.settings),
             author,
         };
+
         changes::run(
             context,
             &verb,

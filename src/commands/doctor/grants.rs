@@ -24,6 +24,7 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
     if !allowed.is_empty() {
         findings.push(Finding::ok(CHECK, format!("allowed: {}", list(&allowed))));
     }
+
     let incomplete = verbs(expected.iter().copied().filter(|one| !one.held));
     if !incomplete.is_empty() {
         let finding = Finding::new(
@@ -31,12 +32,14 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
             CHECK,
             format!("missing grants for: {}", list(&incomplete)),
         );
+
         findings.push(
             privileges::missing(expected.into_iter(), &role)
                 .into_iter()
                 .fold(finding, Finding::remedy),
         );
     }
+
     if !purposes.contains(&Purpose::Acting) && purposes.contains(&Purpose::Requesting) {
         findings.push(Finding::ok(
             CHECK,
@@ -48,6 +51,7 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
             format!("this role can't change messages; run {grants} to print the required grants");
         findings.push(Finding::ok(CHECK, text));
     }
+
     Ok(findings)
 }
 

@@ -19,6 +19,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
         let Some(symptoms) = health::symptoms(tx, topic, Extent::Quick, &around).await? else {
             continue;
         };
+
         let name = topic.name();
         if let Some(problem) = topic.diagnose(&symptoms, &around) {
             findings.push(finding(name, problem, &service));
@@ -32,6 +33,7 @@ pub(super) async fn check(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
             findings.push(note.remedy(format!("run {search_all} to search the whole table")));
         }
     }
+
     Ok(findings)
 }
 

@@ -32,6 +32,7 @@ impl Doctor {
             Scope::Only | Scope::All => capabilities.services.clone(),
         };
         findings.push(found_services(&capabilities.services));
+
         let ours = context
             .store
             .read_bare(async |tx| migrate::status(tx).await)
@@ -40,6 +41,7 @@ impl Doctor {
             "operator-schema",
             ours.map(|status| vec![our_schema(&status)]),
         )?);
+
         for name in &services {
             findings.extend(
                 service::check(context, name)
@@ -48,6 +50,7 @@ impl Doctor {
                     .map(|finding| finding.of(name)),
             );
         }
+
         context.console.layout_mut().several_services = services.len() > 1;
         findings.sort_by_key(|finding| Reverse(finding.status));
         let mut summary = Summary::new();
@@ -63,6 +66,7 @@ impl Doctor {
                 .count();
             summary.insert(key.to_owned(), json!(count));
         }
+
         context.emit(&KIND, &findings, &summary)
     }
 }
@@ -95,6 +99,7 @@ fn found_services(services: &[String]) -> Finding {
 
 fn our_schema(status: &migrate::Status) -> Finding {
     const CHECK: &str = "operator-schema";
+
     let pending = status.pending().count();
     if let Err(error) = status.require_known() {
         return error.hints().iter().fold(
@@ -102,12 +107,14 @@ fn our_schema(status: &migrate::Status) -> Finding {
             |finding, hint| finding.remedy(hint),
         );
     }
+
     let version = status
         .migrations
         .iter()
         .map(|migration| migration.version)
         .max()
         .unwrap_or_default();
+
     let remedy = run_migrations();
     match (status.schema_exists, pending) {
         (true, 0) => Finding::ok(

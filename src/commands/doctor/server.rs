@@ -32,6 +32,7 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
         Ok(server) => transport(&mut context.store, server).await,
         Err(_) => Ok(Vec::new()),
     };
+
     findings.extend(isolated(
         "server",
         server.map(|server| {
@@ -44,6 +45,7 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
             ]
         }),
     )?);
+
     let standby = context
         .store
         .read_bare(async |tx| super::visibility::standby(tx).await)
@@ -61,6 +63,7 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
             Finding::ok("pooler", "none (direct connection to the server)"),
         ]);
     }
+
     // The server only sees the pooler's connection, not ours.
     let behind = match (server.tls, server.local) {
         (true, _) => "encrypted",
@@ -68,6 +71,7 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
         (false, false) => "not encrypted",
     };
     let local = matches!(store.target().server.host.value, Host::Socket(_));
+
     Ok(vec![
         tls(
             store.is_encrypted().await?,
@@ -131,6 +135,7 @@ fn role(server: &Server) -> Finding {
     if !server.superuser {
         return Finding::ok("role", format!("role {role} is not a superuser"));
     }
+
     Finding::new(
         Status::Warning,
         "role",
@@ -167,6 +172,7 @@ fn sessions(server: &Server) -> Finding {
     if server.sees_sessions {
         return Finding::ok("sessions", "other roles' sessions are visible");
     }
+
     Finding::new(
         Status::Note,
         "sessions",
@@ -190,12 +196,14 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
     if difference < CLOCK_TOLERANCE {
         return Finding::ok("clock", "the local and server clocks agree");
     }
+
     let shown = humantime::format_duration(Duration::from_secs(difference.as_secs()));
     let which = if server < before {
         "behind"
     } else {
         "ahead of"
     };
+
     Finding::new(
         Status::Warning,
         "clock",

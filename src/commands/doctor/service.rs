@@ -41,6 +41,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         .map(|found| found.unknown.join(", "))
         .unwrap_or_default();
     findings.extend(isolated("era", found.map(|found| vec![era(&found)]))?);
+
     if !unknown.is_empty() {
         let tried = store.try_out(service).await;
         findings.extend(isolated(
@@ -48,6 +49,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
             unknown_schema(&unknown, tried).map(|found| vec![found]),
         )?);
     }
+
     let dead_letters = store
         .read_of(service, async |tx| Ok(tx.capabilities().dead_letters()))
         .await;
@@ -59,12 +61,14 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         })
         .await;
     findings.extend(isolated("row-security", found)?);
+
     let found = store
         .read_of(service, async |tx| {
             super::visibility::encoding(tx, SCAN_LIMIT).await
         })
         .await;
     findings.extend(isolated("encoding", found)?);
+
     let found = store
         .read_of(service, async |tx| doctor::functions(tx).await)
         .await;
@@ -72,6 +76,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         "functions",
         found.map(|found| functions(&found, dead_letters)),
     )?);
+
     let configured = privileges::configured_sql(
         &settings.sagas.shown().value,
         &settings.invariants.shown().value,
@@ -80,10 +85,12 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         .read_of(service, async |tx| grants::check(tx, &configured).await)
         .await;
     findings.extend(isolated("privileges", found)?);
+
     let found = store
         .read_of(service, async |tx| doctor::indexes(tx).await)
         .await;
     findings.extend(isolated("indexes", found.map(|found| indexes(&found)))?);
+
     let found = store
         .read_of(service, async |tx| {
             let mut around = streams::circumstances(tx).await?;
@@ -92,6 +99,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
                            for grouping; use `--thorough`";
                 return Ok(hindrances(&around, tx.capabilities(), Some(gap)));
             }
+
             let outbox = BlockedFilter {
                 tables: vec![WorkTable::Outbox],
                 scan_limit: Some(SCAN_LIMIT),
@@ -99,6 +107,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
             };
             let found = streams::blocked(tx, &outbox, None, &around, 0).await?;
             around.grouped = found.grouped;
+
             Ok(hindrances(
                 &around,
                 tx.capabilities(),
@@ -107,6 +116,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         })
         .await;
     findings.extend(isolated("inbox-claims", found)?);
+
     let found = store
         .read_of(service, async |tx| instances::list(tx).await)
         .await;
@@ -114,10 +124,12 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         "instances",
         found.map(|found| vec![live(&found, store.is_on_standby())]),
     )?);
+
     let found = store
         .read_of(service, async |tx| super::health::check(tx).await)
         .await;
     findings.extend(isolated("health", found)?);
+
     let found = store.read_of(service, async |tx| runner(tx).await).await;
     findings.extend(isolated("runner", found)?);
     let found = store
@@ -127,10 +139,12 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         "twin-dead-letters",
         found.map(|found| found.as_ref().map(twins).into_iter().collect()),
     )?);
+
     let found = store
         .read_of(service, async |tx| purged_streams(tx).await)
         .await;
     findings.extend(isolated("purged-streams", found)?);
+
     let found = store
         .read_of(service, async |tx| doctor::unplaced_outbox_rows(tx).await)
         .await;
@@ -138,6 +152,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         "outbox-position",
         found.map(|found| found.iter().map(unplaced).collect()),
     )?);
+
     let found = store
         .read_of(service, async |tx| doctor::stateless_inbox_rows(tx).await)
         .await;
@@ -159,6 +174,7 @@ async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
             .remedy("start the runner; until then, requesters can't make changes".to_owned()),
         _ => Finding::ok("runner", runners.sentence(tx.now())),
     };
+
     Ok(Vec::from_iter(
         (runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding),
     ))
@@ -174,6 +190,7 @@ fn era(capabilities: &Capabilities) -> Finding {
         (true, true) => "dead letters in public, shared by all services",
         (true, false) => "dead letters in the service's schema",
     };
+
     let inbox = if capabilities.split_inbox() {
         "inbox split across two tables"
     } else {
@@ -183,6 +200,7 @@ fn era(capabilities: &Capabilities) -> Finding {
     if capabilities.dead_letters() {
         return Finding::ok("era", text);
     }
+
     Finding::new(Status::Warning, "era", text).remedy(
         "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
          messages are retried indefinitely",
@@ -199,6 +217,7 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
             format!("this version of whizbang doesn't recognize {unknown}; {trial}"),
         )
     };
+
     let finding = match tried {
         Ok(None) => finding(
             Status::Warning,
@@ -212,6 +231,7 @@ fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Findin
         ),
         Err(error) => return Err(error),
     };
+
     Ok(finding.remedy("a newer version of whizbang may support this schema"))
 }
 
@@ -225,6 +245,7 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
         .into_iter()
         .filter(|name| !here.contains(name))
         .collect();
+
     if dead_letters && !missing.is_empty() {
         let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
@@ -232,6 +253,7 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
                 .remedy("start the service once to create its functions"),
         );
     }
+
     for function in functions
         .iter()
         .filter(|function| function.overloads.len() > 1)
@@ -243,16 +265,19 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
         );
         let finding = Finding::new(Status::Problem, "functions", text)
             .remedy("drop the overloads that the service's library doesn't define:");
+
         findings.push(overloads.iter().fold(finding, |finding, arguments| {
             finding.remedy(format!("DROP FUNCTION {name}({arguments});"))
         }));
     }
+
     if findings.is_empty() {
         findings.push(Finding::ok(
             "functions",
             "the service's functions are present, with no duplicates",
         ));
     }
+
     findings
 }
 
@@ -265,6 +290,7 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
             Finding::new(Status::Note, "indexes", text).remedy(wanted.statement(relation))
         })
         .collect();
+
     findings.extend(indexes.invalid.iter().map(|name| {
         let (text, verb) = if is_reindex_leftover(name) {
             ("was left behind by an interrupted REINDEX", "DROP")
@@ -274,9 +300,11 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
         Finding::new(Status::Warning, "indexes", format!("index {name} {text}"))
             .remedy(format!("{verb} INDEX CONCURRENTLY {name};"))
     }));
+
     if findings.is_empty() {
         findings.push(Finding::ok("indexes", "no indexes are missing"));
     }
+
     findings
 }
 
@@ -298,10 +326,12 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
         );
         return Finding::new(Status::Note, "instances", text).remedy("connect to the primary");
     }
+
     let text = format!("{live} live, {gone} gone");
     if live > 0 {
         return Finding::ok("instances", text);
     }
+
     Finding::new(
         Status::Warning,
         "instances",
@@ -318,16 +348,19 @@ fn twins(twins: &Twins) -> Finding {
         twins,
         unrecovered_in_public,
     } = twins;
+
     if *twins == 0 {
         return Finding::ok(
             "twin-dead-letters",
             "no dead letters are duplicated in the public schema",
         );
     }
+
     let text = format!(
         "{} duplicated in the public schema ({unrecovered_in_public} unrecovered there)",
         counted(*twins, "dead letter is", "dead letters are")
     );
+
     Finding::new(Status::Warning, "twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
         .remedy(
@@ -338,9 +371,11 @@ fn twins(twins: &Twins) -> Finding {
 /// Reports what is left of streams that the service has purged.
 async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     const CHECK: &str = "purged-streams";
+
     if !tx.can_check(PURGE_MARKERS) {
         return Ok(Vec::new());
     }
+
     let left = erasure::leftovers(tx, None).await?;
     if left.is_empty() {
         return Ok(vec![Finding::ok(
@@ -348,6 +383,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
             "no data remains from purged streams",
         )]);
     }
+
     let text = format!(
         "{} {} and {} in the audit log",
         counted(
@@ -366,6 +402,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
             "saved rows"
         ),
     );
+
     let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
     let finding = Finding::new(Status::Warning, CHECK, text)
         .remedy(
@@ -373,6 +410,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
              letters:",
         )
         .remedy(erase.line());
+
     Ok(vec![finding])
 }
 
@@ -422,6 +460,7 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
             fine,
         ));
     }
+
     if has.column("wh_outbox", "sequence_hold_until") {
         let fine = "no outbox message is waiting for its event's commit sequence";
         findings.push(found(
@@ -431,6 +470,7 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
             fine,
         ));
     }
+
     if has.column("wh_outbox", "coalesce_group") {
         let fine = "no outbox message is overdue for grouping";
         findings.push(match (around.grouped(), gap) {
@@ -438,6 +478,7 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
             (late, _) => found("outbox-grouping", Status::Warning, late, fine),
         });
     }
+
     if !around.partitions.is_empty() {
         let fine = "every partition has a live owner";
         findings.push(found(
@@ -447,11 +488,13 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
             fine,
         ));
     }
+
     findings.extend(
         around
             .overdue()
             .map(|why| Finding::new(Status::Problem, "partition-owners", why)),
     );
+
     findings
 }
 
@@ -470,11 +513,13 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
         1 => "1 inbox message has".to_owned(),
         count => format!("{count} inbox messages have"),
     };
+
     let which = if *count > ids.len() as i64 {
         "starting with"
     } else {
         "namely"
     };
+
     Finding::new(
         Status::Problem,
         "inbox-state",

@@ -11,12 +11,14 @@ pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let Some(standby) = visibility::standby(tx).await? else {
         return Ok(Vec::new());
     };
+
     let status = if standby.is_current() {
         Status::Note
     } else {
         Status::Warning
     };
     let finding = Finding::new(status, "standby", standby.to_string());
+
     Ok(vec![
         finding.remedy("connect to the primary for current results"),
     ])
@@ -27,6 +29,7 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     if tables.is_empty() {
         return Ok(Vec::new());
     }
+
     let text = format!(
         "row-level security limits what this role can see in {}",
         tables.join(", ")
@@ -34,6 +37,7 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     if tx.capabilities().partial_view {
         return Ok(vec![Finding::new(Status::Note, "row-security", text)]);
     }
+
     Ok(vec![
         Finding::new(Status::Problem, "row-security", text)
             .remedy("connect as the table owner or a role with BYPASSRLS")
@@ -48,6 +52,7 @@ pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Findin
     if !visibility::is_sql_ascii(tx).await? {
         return Ok(Vec::new());
     }
+
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
     Ok(vec![match visibility::invalid_text(tx, limit).await? {
         None => Finding::new(

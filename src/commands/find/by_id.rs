@@ -32,13 +32,16 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
                 Some(&letter.message_type),
                 letter.dead_lettered_at,
             );
+
             Hit {
                 tenant: tenants.remove(&letter.dead_letter_id),
                 ..hit
             }
         });
+
         groups.extend(group::of_hits(tx, Place::DeadLetters, hits.collect()).await?);
     }
+
     for (key, row) in work_rows::by_id(tx, &[id]).await? {
         let hit = match row {
             Decoded::Read(row) => {
@@ -46,6 +49,7 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
                     .message_type
                     .as_deref()
                     .or(row.perspective_name.as_deref());
+
                 Hit {
                     tenant: tenants::of_work_row(tx, id).await?,
                     ..Hit::by_id(id, row.stream_id, kind, row.created_at)
@@ -53,8 +57,10 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
             }
             Decoded::Unreadable(_) => Hit::by_id(id, None, None, Instant::NegInfinity),
         };
+
         groups.extend(group::of_hits(tx, Place::of_table(key.table), vec![hit]).await?);
     }
+
     let service = tx.capabilities().service.clone();
     match other_ids::find(tx, &[id]).await?.remove(&id) {
         Some(OtherId::Message { .. }) | None => {}
@@ -68,8 +74,10 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
             if next.is_empty() {
                 next.push(other.sentence(id, &service));
             }
+
             groups.push(Group::of_other(id, other.name(), next));
         }
     }
+
     Ok(groups)
 }

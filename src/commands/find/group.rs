@@ -78,6 +78,7 @@ pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Resul
         *group.standings.entry(standing).or_default() += 1;
         group.hits.push(hit);
     }
+
     Ok(groups.into_iter().map(|(_, group)| group).collect())
 }
 
@@ -91,6 +92,7 @@ async fn standings(
     if ids.is_empty() || place == Place::Events {
         return Ok(BTreeMap::new());
     }
+
     if place == Place::DeadLetters {
         let recovery = tx.capabilities().recovery();
         let named = dead_letters::named(tx, &ids).await?;
@@ -114,8 +116,10 @@ async fn standings(
                 ),
             )
         });
+
         return Ok(standings.collect());
     }
+
     let now = tx.now();
     let rows = work_rows::by_id(tx, &ids).await?.into_iter();
     let of_place = rows.filter(|(key, _)| place.table() == Some(key.table));
@@ -227,11 +231,13 @@ impl Group {
         if !same {
             return Some(other);
         }
+
         self.worst = self.worst.max(other.worst);
         self.hits.extend(other.hits);
         for (standing, count) in other.standings {
             *self.standings.entry(standing).or_default() += count;
         }
+
         None
     }
 
@@ -278,6 +284,7 @@ impl Group {
             .map(|(name, count)| (*name, *count))
             .collect();
         standings.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+
         match standings[..] {
             [] => None,
             [(standing, _)] => Some(standing.to_owned()),
@@ -308,6 +315,7 @@ impl Group {
             .filter_map(|hit| hit.message_type.as_deref())
             .map(short_type)
             .collect();
+
         let types = match Vec::from_iter(types).as_slice() {
             [] => "unknown type".to_owned(),
             few @ ([_] | [_, _]) => few.join(" and "),
@@ -321,6 +329,7 @@ impl Group {
         let status = self
             .standing()?
             .replace(Next::Service(None).shown(), "to be retried");
+
         Some(format!(
             "{types}{tenants}: {status} (matched {})",
             self.found_in()
@@ -334,6 +343,7 @@ impl Group {
             .iter()
             .filter(|replay| replay.replayable)
             .count();
+
         match &self.replays[..] {
             [] => None,
             [one] => Some(one.sentence()),
@@ -356,13 +366,16 @@ impl Group {
             GroupKind::Other { next, .. } => return next.clone(),
             GroupKind::Rows(place, inside) => (*place, inside),
         };
+
         let Some(newest) = self.hits.first() else {
             return Vec::new();
         };
+
         let id = self.failing().unwrap_or(newest).id;
         if !self.advice.is_empty() {
             return self.advice.clone();
         }
+
         let filter = self.filter(inside, sought).filter(|_| self.hits.len() > 1);
         let mut next = Vec::new();
         match (place, filter) {
@@ -376,11 +389,13 @@ impl Group {
                         .collect();
                     ids.join(" ")
                 };
+
                 next.push(of(match &filter {
                     Some(filter) => command!("dlq list {filter}"),
                     None => command!("dlq show {}", ids()),
                 }));
                 next.extend(self.replay());
+
                 if self.replays.iter().any(|replay| replay.replayable_in_bulk) {
                     match filter {
                         Some(filter) => next.push(of(command!("replay {filter}"))),
@@ -397,6 +412,7 @@ impl Group {
                         .iter()
                         .all(|hit| hit.stream_id == newest.stream_id)
                 });
+
                 next.push(of(match stream.filter(|_| self.hits.len() > 1) {
                     Some(stream) => command!("stream show {stream}"),
                     None => command!("message show {id}"),
@@ -409,6 +425,7 @@ impl Group {
                 );
             }
         }
+
         next
     }
 
@@ -436,6 +453,7 @@ impl Group {
                 )
             }
         };
+
         Some(condition + &tenant_flag(sought))
     }
 }

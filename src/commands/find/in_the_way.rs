@@ -27,6 +27,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
     if found.is_empty() {
         return Ok(());
     }
+
     let settings = &context.settings;
     let read = async |tx: &mut ReadTx<'_>| {
         tx.limit(QUERY_LIMIT).await?;
@@ -38,6 +39,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             ..BlockedFilter::default()
         };
         let blocked = streams::blocked(tx, &filter, None, &around, EXPLAINED as i64).await?;
+
         // A stream may be blocked in several projections, and one diagnosis covers them all.
         let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
         for lane in blocked.lanes {
@@ -49,6 +51,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             let others = lane.followers.is_some_and(|waiting| waiting > 0);
             *in_the_way.entry((*stream, table)).or_default() |= others;
         }
+
         let mut explanations = Vec::new();
         for ((stream, table), others) in in_the_way {
             explanations.push((
@@ -58,8 +61,10 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
                 blocked_one::advice(tx, stream, table, settings).await?,
             ));
         }
+
         Ok(explanations)
     };
+
     let mut explained = BTreeSet::new();
     for (stream, table, others, advice) in context.store.read_of(service, read).await? {
         explained.insert((Some(stream), table));
@@ -71,6 +76,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             groups[group].add_advice(advice, others);
         }
     }
+
     // A message may fail indefinitely in a stream that does not count as stuck.
     let failing = groups.iter_mut().filter_map(|group| {
         let hit = group.failing()?;
@@ -79,6 +85,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             .insert((hit.stream_id, table))
             .then_some((hit.id, table, group))
     });
+
     for (id, table, group) in failing.take(EXPLAINED) {
         let read = async |tx: &mut ReadTx<'_>| {
             tx.limit(QUERY_LIMIT).await?;
@@ -86,5 +93,6 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
         };
         group.add_advice(context.store.read_of(service, read).await?, false);
     }
+
     Ok(())
 }

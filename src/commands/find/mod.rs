@@ -108,6 +108,7 @@ impl Find {
                 .hint("specify an order number, a tenant, an ID or part of an error")
         })?;
         let begun = Clock::now();
+
         // A limit that would overflow the clock is replaced by one day.
         let end = begun
             .checked_add(self.within)
@@ -129,12 +130,14 @@ impl Find {
                         .unwrap_or(1)
                         .max(1);
                 done += 1;
+
                 // Era B: every service of the database reads the same table.
                 let first = homes.insert(tx.capabilities().dead_letter_home().to_owned());
                 self.search_service(tx, &sought, Clock::now() + share, first)
                     .await
             })
             .await?;
+
         context.adopt_server_clock();
         for ServiceResults {
             service, groups, ..
@@ -146,9 +149,11 @@ impl Find {
                     "could not determine what is blocking these messages: {error}"
                 ));
             }
+
             // Advice that frees several messages comes first.
             groups.sort_by_key(|group| !group.holds_up_others());
         }
+
         self.judge(context, &mut results).await?;
         let sagas = self.sagas(context, &sought).await?;
         self.report(context, &sought, results, sagas)
@@ -167,6 +172,7 @@ impl Find {
             groups: Vec::new(),
             searched: Vec::new(),
         };
+
         if let Some(id) = sought.phrase.id().filter(|_| self.places.is_empty()) {
             results.groups = by_id::find(tx, id).await?;
             results.groups.retain(|group| {
@@ -175,17 +181,20 @@ impl Find {
                     .iter()
                     .all(|hit| sought.admits_tenant(hit.tenant.as_deref()))
             });
+
             // An index hit is the answer. A text search would only add the many messages that
             // mention the id.
             if !results.groups.is_empty() {
                 return Ok(results);
             }
         }
+
         for place in Place::ALL {
             let wanted = self.places.is_empty() || self.places.contains(&SearchArea::of(place));
             if !wanted || place == Place::DeadLetters && !first {
                 continue;
             }
+
             // A large table must not use up the time of those after it.
             let now = Clock::now();
             let left = end.saturating_duration_since(now);
@@ -196,6 +205,7 @@ impl Find {
             };
             let mut searched = search(tx, place, sought, until).await?;
             let hits = std::mem::take(&mut searched.hits);
+
             for group in group::of_hits(tx, place, hits).await? {
                 let unmerged = results
                     .groups
@@ -203,8 +213,10 @@ impl Find {
                     .try_fold(group, |group, known| known.join(group));
                 results.groups.extend(unmerged);
             }
+
             results.searched.push((place, searched));
         }
+
         Ok(results)
     }
 
@@ -224,6 +236,7 @@ impl Find {
             .iter_mut()
             .flat_map(|results| &mut results.groups)
             .for_each(|group| group.judge(&outlooks));
+
         Ok(())
     }
 
@@ -234,6 +247,7 @@ impl Find {
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
         }
+
         let mut definitions = context.settings.sagas.shown().value.clone();
         // The ids of the library's sagas are UUIDs, so other searches needn't look for their
         // tables.
@@ -246,6 +260,7 @@ impl Find {
                 .await;
             definitions.extend(library.unwrap_or_default().definitions);
         }
+
         for definition in definitions {
             let ids = [sought.phrase.text().to_owned()];
             let sagas = context
@@ -255,6 +270,7 @@ impl Find {
             let sagas = sagas.unwrap_or_default().into_iter();
             found.extend(sagas.map(|saga| Group::of_saga(&definition.name, &saga.saga_id)));
         }
+
         Ok(found)
     }
 
@@ -272,6 +288,7 @@ impl Find {
                 json!({"service": service, "place": place.name(), "rows": searched.rows, "complete": searched.complete})
             })
             .collect();
+
         let summary = Summary::from_iter([
             ("text".to_owned(), json!(sought.phrase.text())),
             (
@@ -280,6 +297,7 @@ impl Find {
             ),
             ("searched".to_owned(), Value::Array(searched)),
         ]);
+
         let extents = extents(&results);
         let line = |service: &str, group: Group| {
             InService::new(
@@ -290,6 +308,7 @@ impl Find {
                 },
             )
         };
+
         let rows: Vec<_> = results
             .into_iter()
             .flat_map(|results| {
@@ -303,6 +322,7 @@ impl Find {
             .collect();
         let nothing = rows.is_empty();
         let status = context.emit(&KIND, &rows, &summary)?;
+
         if nothing && context.console.layout().is_for_people() {
             context.console.print(&format!(
                 "No matches for `{}`.\n{}.\n",
@@ -310,6 +330,7 @@ impl Find {
                 describe_extents(&extents)
             ))?;
         }
+
         for extent in extents.iter().filter(|extent| !extent.complete) {
             let place = extent.place;
             let within = self.longer_limit();
@@ -318,6 +339,7 @@ impl Find {
             let text = text.join(" ");
             let tenant = group::tenant_flag(sought);
             let again = command!("find {text}{tenant} --in {place_name} --within {within}");
+
             context.console.note(&if extent.enough {
                 format!(
                     "more than {ENOUGH} {} match; only the newest are counted",
@@ -332,6 +354,7 @@ impl Find {
                 )
             });
         }
+
         Ok(status)
     }
 
@@ -360,6 +383,7 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
             enough,
             ..
         } = searched;
+
         match extents.iter_mut().find(|extent| extent.place == place) {
             Some(extent) => {
                 extent.rows += rows;
@@ -383,6 +407,7 @@ fn describe_extents(extents: &[Extent]) -> String {
         .iter()
         .map(|extent| counted(extent.rows, extent.place.row(), extent.place.rows()))
         .collect();
+
     match seen.split_last() {
         Some((last, [])) => format!("Searched {last}"),
         Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),

@@ -82,18 +82,21 @@ impl List {
             since,
             until,
         };
+
         let mut findings = Findings {
             filter,
             order: self.sort,
             first: None,
         };
         let status = listing::run(context, &mut findings, &self.page).await?;
+
         if let Some(id) = findings.first {
             context.next_step(
                 "to see details of the first one",
                 &command!("finding show {id}"),
             );
         }
+
         Ok(status)
     }
 }

@@ -32,17 +32,21 @@ impl Resolve {
             return Err(Error::usage("the evidence is empty")
                 .hint("describe how it was resolved: `--evidence 'refund 4711 booked'`"));
         }
+
         if contains_control(&evidence) {
             return Err(Error::usage("the evidence contains control characters")
                 .hint("use a single line of plain text"));
         }
+
         check_quotes(context, &self.ids.ids)?;
         let named = self.ids.read(context.console)?;
+
         // Settle all findings in one transaction, however many there are.
         let bulk = BulkFlags {
             chunk: Some(u32::MAX),
             ..BulkFlags::default()
         };
+
         changes::run(
             context,
             &Resolving { evidence },

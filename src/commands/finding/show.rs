@@ -32,6 +32,7 @@ impl Show {
             .iter()
             .filter_map(|word| parse_uuid(word).ok())
             .collect();
+
         // Keys that are UUIDs are stored in canonical form, so search for that too.
         let keys: Vec<String> = words
             .iter()
@@ -48,24 +49,29 @@ impl Show {
                     .filter_map(|finding| finding.saga_id.clone())
                     .collect();
                 let related = findings::named(tx, &services, &[], &sagas).await?;
+
                 Ok((found, findings::changes(tx, &ids).await?, related))
             })
             .await?;
+
         let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
         for change in changes {
             histories.entry(change.finding_id).or_default().push(change);
         }
+
         let about = |finding: &Finding, word: &str| {
             let word = parse_uuid(word).map_or_else(|_| word.to_owned(), |id| id.to_string());
             let keys = [Some(&finding.key), finding.saga_id.as_ref()];
             finding.finding_id.to_string() == word
                 || keys.into_iter().flatten().any(|key| *key == word)
         };
+
         let unknown: Vec<&String> = words
             .iter()
             .filter(|word| !found.iter().any(|finding| about(finding, word)))
             .collect();
         let any_known = !found.is_empty();
+
         let rows: Vec<_> = found
             .into_iter()
             .map(|finding| {
@@ -79,11 +85,13 @@ impl Show {
             })
             .collect();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
+
         for word in &unknown {
             context
                 .console
                 .warn(&format!("no findings for '{}'", escape_terminal(word)));
         }
+
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 }
@@ -99,12 +107,14 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
     if !finding.is_open() {
         return None;
     }
+
     if let Some(known) = BuiltIn::ALL
         .into_iter()
         .find(|known| known.name() == finding.invariant)
     {
         return Some(known.remedy(&finding.key, &finding.service));
     }
+
     // `reconcile` leaves such a saga alone, whatever else is wrong with it.
     let compensation_failed = related.iter().any(|other| {
         (&other.service, &other.saga, &other.saga_id)
@@ -112,6 +122,7 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
             && other.is_open()
             && reports_failed_compensation(other, sagas)
     });
+
     let (what, command) = match finding
         .saga
         .as_deref()
@@ -130,6 +141,7 @@ fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Optio
             command!("finding resolve {} --evidence '..'", finding.finding_id),
         ),
     };
+
     Some(format!(
         "{what}: {}",
         command.of(finding.service.as_str()).line()

@@ -61,6 +61,7 @@ impl Check {
         let Some(mut lock) = self.alone.lock(context, &round.locks()).await? else {
             return Ok(ExitStatus::Ok);
         };
+
         loop {
             let checked = async {
                 // A restart of the server releases the lock, and another run may have taken it
@@ -71,8 +72,10 @@ impl Check {
                     };
                     lock = again;
                 }
+
                 round.run(context).await.map(Some)
             };
+
             match checked.await {
                 Ok(Some(_)) => {}
                 Ok(None) => return Ok(ExitStatus::Ok),
@@ -83,6 +86,7 @@ impl Check {
                 }
                 Err(error) => return Err(error),
             }
+
             tokio::time::sleep(every).await;
         }
     }
@@ -95,6 +99,7 @@ async fn services(context: &mut Context<'_>, record: bool) -> Result<Vec<String>
         }
         Ok(tx.capabilities().service.clone())
     });
+
     services.await.map_err(|error| match error.status() {
         ExitStatus::Schema if record => {
             error.hint("or use `--no-record` to check without recording findings")
@@ -144,6 +149,7 @@ impl Round {
                 results.push(result);
             }
         }
+
         let status = report(context, &results, record)?;
         self.record = record;
         Ok(status)
@@ -162,12 +168,14 @@ async fn check(
         statement.value
     };
     let begun = Clock::now();
+
     let asked = context
         .store
         .read_of(service, async |tx| {
             invariants::ask(tx, invariant, limit).await
         })
         .await;
+
     let result = |verdict, answer, error| CheckResult {
         invariant: invariant.clone(),
         service: service.to_owned(),
@@ -177,6 +185,7 @@ async fn check(
         elapsed: begun.elapsed(),
         recorded: None,
     };
+
     match asked {
         Ok(Some(answer)) if answer.violations.is_empty() => {
             Ok(result(Verdict::Holds, Some(answer), None))
@@ -195,6 +204,7 @@ async fn check(
             {
                 return Err(error);
             }
+
             Ok(result(Verdict::Unknown, None, Some(error)))
         }
     }
@@ -214,6 +224,7 @@ pub(in crate::commands) async fn violations(
     if let Some(error) = result.error {
         return Ok(Err(error));
     }
+
     let recorded = result.recorded.unwrap_or_default();
     let found = result
         .answer
@@ -235,10 +246,12 @@ impl CheckResult {
         if self.verdict == Verdict::NotApplicable {
             return Ok(true);
         }
+
         let at = self.answer.as_ref().map(|answer| answer.at);
         let Some(at) = at.or(context.store.server_now()) else {
             return Ok(true);
         };
+
         let error = self.error.as_ref().map(Error::with_causes);
         let checked = InvariantCheck {
             invariant: &self.invariant,
@@ -248,6 +261,7 @@ impl CheckResult {
             at,
             error: error.as_deref(),
         };
+
         match context.store.record_check(&self.service, &checked).await {
             Ok(recorded) => {
                 self.recorded = Some(recorded);
@@ -290,12 +304,14 @@ impl CheckResult {
         if let Some(error) = &self.error {
             return vec![format!("unknown: {}", error.with_causes())];
         }
+
         let known: BTreeMap<&str, &RecordedFinding> = self
             .recorded
             .iter()
             .flatten()
             .map(|one| (one.key.as_str(), one))
             .collect();
+
         let settled = |one: &&Violation| {
             known
                 .get(one.key.as_str())
@@ -303,6 +319,7 @@ impl CheckResult {
         };
         let mut shown: Vec<&Violation> = self.violations().iter().collect();
         shown.sort_by_key(settled);
+
         let mut notes: Vec<String> = shown
             .iter()
             .take(EXAMPLES)
@@ -314,12 +331,14 @@ impl CheckResult {
                         built_in.remedy(&violation.key, &self.service)
                     ));
                 }
+
                 if settled(violation) {
                     note.push_str(" (resolved)");
                 }
                 note
             })
             .collect();
+
         let more = shown.len().saturating_sub(EXAMPLES);
         if more > 0 {
             notes.push(format!("and {more} more"));
@@ -327,6 +346,7 @@ impl CheckResult {
         if self.answer.as_ref().is_some_and(|answer| !answer.complete) {
             notes.push("more violations exist but were not read".to_owned());
         }
+
         notes
     }
 
@@ -349,6 +369,7 @@ fn in_words(details: &Value) -> String {
         Value::String(text) => text.clone(),
         other => other.to_string(),
     };
+
     match details {
         Value::Object(columns) => {
             let columns: Vec<String> = columns
@@ -392,12 +413,14 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     context.console.note(&format!(
         "invariants: {holds} passed, {violated} violated, {unknown} could not be checked"
     ));
+
     if open > 0 && record {
         context.next_step(
             "to see all open findings",
             &command!("finding list --state open"),
         );
     }
+
     Ok(match (open, unknown) {
         (0, 0) => ExitStatus::Ok,
         (0, _) => ExitStatus::Partial,

@@ -28,6 +28,7 @@ impl List {
                 .into_iter()
                 .map(|check| (check.invariant.clone(), check))
                 .collect();
+
             rows.extend(invariants.iter().map(|invariant| InvariantRow {
                 service: capabilities.service.clone(),
                 invariant: invariant.clone(),
@@ -38,6 +39,7 @@ impl List {
                 last: checks.get(&invariant.name).cloned(),
             }));
         }
+
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         context.next_step("to check them now", &command!("invariant check"));
         Ok(status)

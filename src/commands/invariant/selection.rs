@@ -18,6 +18,7 @@ pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> 
         return Err(Error::usage(format!("unknown invariant '{unknown}'"))
             .hint(format!("available invariants: {}", known.join(", "))));
     }
+
     Ok(all
         .into_iter()
         .filter(|known| wanted.is_empty() || wanted.contains(known.name.as_str()))

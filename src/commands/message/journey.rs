@@ -72,6 +72,7 @@ impl Show {
         let Some(start) = starts.first() else {
             return unknown(fleet, id);
         };
+
         let message = start.message_id;
         // Only one service knows a dead letter's id, but another may have kept the correlation. So
         // ask again by the message id.
@@ -79,6 +80,7 @@ impl Show {
             .iter()
             .filter_map(|start| start.correlation.clone())
             .collect();
+
         if message != id && found.iter().all(|correlation| correlation.is_trace) {
             let others =
                 fleet.ask(async |context: &mut Context<'_>| locate(context, message).await);
@@ -89,6 +91,7 @@ impl Show {
                     .filter_map(|start| start.correlation),
             );
         }
+
         let correlation = Correlation::best(found);
         let around = starts.iter().filter_map(|start| start.around).min();
 
@@ -133,6 +136,7 @@ impl Show {
                 services.push((answer.profile.clone(), rows));
             }
         }
+
         let trouble: Option<Trouble> = troubles.into_iter().min();
         let next = trouble
             .as_ref()
@@ -145,6 +149,7 @@ impl Show {
                 .console
                 .note(&format!("* marks the requested message: {message}"));
         }
+
         print_search_notes(fleet, correlation.as_ref(), &left_out);
         let label = match &trouble {
             Some(trouble) if trouble.only_waits => "view the waiting message",
@@ -160,6 +165,7 @@ impl Show {
             return Err(Error::usage("--fleet can't show message bodies")
                 .hint("to view the body, use --profile NAME instead of --fleet"));
         }
+
         let named = self.ids.read(fleet.console)?;
         match named.ids[..] {
             [id] if named.malformed.is_empty() => Ok(id),
@@ -179,6 +185,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             if !trace.found() {
                 return Ok(None);
             }
+
             // Other services know only the event's id, not the id of a projection's work row.
             let message_id = trace.event_id().unwrap_or(trace.message_id);
             let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
@@ -186,6 +193,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             let command = command!("message show {id}")
                 .of(tx.capabilities().service.as_str())
                 .line();
+
             Ok(Some(Start {
                 message_id,
                 correlation,
@@ -194,6 +202,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             }))
         })
         .await?;
+
     Ok(found.into_iter().flatten().collect())
 }
 
@@ -204,6 +213,7 @@ fn first_millis(trace: &MessageTrace) -> Option<i64> {
     let times = work
         .chain(dead)
         .chain(trace.event.as_ref().map(|event| event.created_at));
+
     times
         .filter_map(Instant::unix_micros)
         .min()
@@ -224,6 +234,7 @@ async fn search(
         } else {
             limit
         };
+
         // The clock starts inside the first transaction, so that the time to connect does not
         // count.
         let mut end: Option<Clock> = None;
@@ -233,6 +244,7 @@ async fn search(
                 if place == Place::DeadLetters && !tx.capabilities().dead_letters() {
                     return Ok(None);
                 }
+
                 let until = *end.get_or_insert_with(|| Clock::now() + limit);
                 let related = journey::related(tx, place, correlation, around, until).await?;
                 Ok(Some((
@@ -241,6 +253,7 @@ async fn search(
                 )))
             })
             .await?;
+
         found.extend(searched.into_iter().flatten());
     }
     Ok(found)
@@ -291,6 +304,7 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
                 .of(service)
                 .line(),
         });
+
     let work = rows
         .work
         .iter()
@@ -303,6 +317,7 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
                 .of(service)
                 .line(),
         });
+
     dead.chain(work).min()
 }
 
@@ -320,9 +335,11 @@ fn print_search_notes(
         None => "no correlation id or traceparent was found, so only the message id was followed"
             .to_owned(),
     });
+
     for sentence in left_out {
         fleet.console.warn(sentence);
     }
+
     if let Some(correlation) = correlation {
         fleet.console.note(&format!(
             "search further: {}",
@@ -335,6 +352,7 @@ fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let others =
         fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
     fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
+
     let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
         None if fleet.is_complete() => other_ids::nothing_known(id),
@@ -363,6 +381,7 @@ fn summary(
         ("left_out", json!(left_out)),
         ("command", json!(next)),
     ];
+
     fields
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value))

@@ -41,6 +41,7 @@ impl Report {
             reason: change.reason.clone(),
             ticket: change.ticket.clone(),
         };
+
         Self {
             ids: IdArgs {
                 ids: vec![operation.to_string()],
@@ -62,6 +63,7 @@ impl Report {
                 )),
             );
         }
+
         let named = self.ids.read(context.console)?;
         let payload = Payload::new(context, false)?;
         let redactor = redactor(&context.settings)?;
@@ -75,10 +77,12 @@ impl Report {
                     found.extend(find(context, message, true).await?.0);
                 }
             }
+
             if found.is_empty() {
                 let other = other_ids::sentences(context, &[id]).await?.remove(&id);
                 unknown.push(other.unwrap_or_else(|| other_ids::nothing_known(id)));
             }
+
             found.iter().for_each(|found| found.mark_seen(&mut seen));
             texts.extend(
                 found
@@ -86,6 +90,7 @@ impl Report {
                     .map(|found| text(found, &payload, &redactor)),
             );
         }
+
         let any_known = !texts.is_empty();
         seen.record(context, &self.look.why(&context.settings))
             .await;
@@ -93,6 +98,7 @@ impl Report {
         unknown
             .iter()
             .for_each(|warning| context.console.warn(warning));
+
         Ok(status_of_shown(
             ExitStatus::Ok,
             any_known,
@@ -113,10 +119,12 @@ pub(super) async fn whole_error(
     let Some(row) = found.into_iter().filter_map(Decoded::read).find(own) else {
         return Ok(None);
     };
+
     let stack = match &row.stack_id {
         Some(stack) => incarnations::stack(tx, stack).await?,
         None => Vec::new(),
     };
+
     Ok(row.whole_error.map(|error| {
         [error]
             .into_iter()
@@ -135,6 +143,7 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
         trace_url,
         ..
     } = found;
+
     let mut text = String::new();
     let mut fact = |name: &str, value: Option<String>| {
         if let Some(value) = value {
@@ -145,6 +154,7 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
     fact("type", trace.message_type().map(str::to_owned));
     fact("service", Some(service));
     fact("stream", trace.stream_id().map(|id| id.to_string()));
+
     fact(
         "event",
         trace
@@ -152,6 +162,7 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             .filter(|id| *id != trace.message_id)
             .map(|id| id.to_string()),
     );
+
     fact("location", Some(trace.places().join("; ")));
     let newest = trace.dead.first();
     if let Some(Incarnation { letter, .. }) = newest {
@@ -164,9 +175,11 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
                 counted(letter.attempts, "attempt", "attempts")
             )),
         );
+
         fact("service build", Some(letter.generation.clone()));
         fact("reason", Some(letter.failure_reason.to_string()));
     }
+
     let dead = newest.and_then(|row| whole_error.or_else(|| row.letter.error_text.clone()));
     fact(
         "error signature",
@@ -174,10 +187,12 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             .and_then(signature)
             .map(|signature| signature.to_string()),
     );
+
     // The link is not redacted, because a trace id looks like a secret.
     text.extend(trace_url.map(|url| format!("- trace: <{url}>\n")));
     let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
     block(&mut text, "Error", "", redacted(dead.as_deref()).as_deref());
+
     for row in &trace.work {
         block(
             &mut text,
@@ -186,6 +201,7 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             redacted(row.error.as_deref()).as_deref(),
         );
     }
+
     let stored = body.map(|body| body.stored).unwrap_or_default();
     for (title, document) in [
         ("Body", stored.body),
@@ -202,6 +218,7 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             _ => {}
         }
     }
+
     let history = trace.timeline().into_iter().map(|entry| {
         let time = entry
             .time
@@ -212,12 +229,14 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
             redactor.redact_text(&entry.detail)
         )
     });
+
     block(
         &mut text,
         "History (UTC)",
         "",
         Some(&history.collect::<String>()),
     );
+
     text
 }
 
@@ -227,6 +246,7 @@ fn place(row: &WorkRow) -> String {
         .perspective_name
         .as_ref()
         .map(|name| format!("projection {name}"));
+
     format!(
         "{}, {}",
         name.unwrap_or_else(|| row.table.name().to_owned()),

@@ -63,6 +63,7 @@ impl Show {
             .iter()
             .map(|word| format!("'{word}' is not a valid id"))
             .collect();
+
         for id in named.ids {
             let (mut found, attempts) = find(context, id, payload.is_some()).await?;
             if found.is_empty() {
@@ -70,6 +71,7 @@ impl Show {
                     found.extend(find(context, message, payload.is_some()).await?.0);
                 }
             }
+
             if found.is_empty() {
                 match other_ids::sentences(context, &[id]).await?.remove(&id) {
                     Some(other) => unknown.push(other),
@@ -78,6 +80,7 @@ impl Show {
                     None => unknown.push(other_ids::nothing_known(id)),
                 }
             }
+
             context.adopt_server_clock();
             for found in found {
                 let notes = found
@@ -92,6 +95,7 @@ impl Show {
                     .open_dead_letter()
                     .map(|letter| (found.service.clone(), letter));
                 found.mark_seen(&mut seen);
+
                 let TracedMessage {
                     service,
                     trace,
@@ -99,6 +103,7 @@ impl Show {
                     trace_url,
                     ..
                 } = found;
+
                 let details = MessageDetails {
                     trace,
                     body,
@@ -106,9 +111,11 @@ impl Show {
                     payload: payload.clone(),
                     now: context.now(),
                 };
+
                 rows.push(InService::new(service, details));
             }
         }
+
         let any_known = !rows.is_empty();
         let next = match (next, open_letter) {
             _ if rows.len() != 1 => None,
@@ -117,6 +124,7 @@ impl Show {
             }
             (next, _) => next,
         };
+
         seen.record(context, &self.payload.look.why(&context.settings))
             .await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
@@ -128,6 +136,7 @@ impl Show {
             .iter()
             .for_each(|warning| context.console.warn(warning));
         next.iter().for_each(|next| context.console.note(next));
+
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 }
@@ -198,6 +207,7 @@ pub(super) async fn find(
                 }
                 None => None,
             };
+
             let body = if with_body {
                 messages::body(tx, &trace).await?
             } else {
@@ -210,6 +220,7 @@ pub(super) async fn find(
             let service = tx.capabilities().service.clone();
             let held_up = held_up(tx, &trace, &service).await?;
             let dead_letter_home = tx.capabilities().dead_letter_home().to_owned();
+
             Ok(TracedMessage {
                 service,
                 dead_letter_home,
@@ -221,9 +232,11 @@ pub(super) async fn find(
             })
         })
         .await?;
+
     let (mut found, mut attempts): (Vec<TracedMessage>, Vec<TracedMessage>) =
         found.into_iter().partition(|found| found.trace.found());
     attempts.retain(|found| !found.trace.operations.is_empty());
+
     // A shared dead letter does not show that the message belongs to a service, so it is not
     // repeated for each.
     let known = found.iter().any(|found| found.trace.beyond_dead_letters());
@@ -235,6 +248,7 @@ pub(super) async fn find(
         found.service.clone_from(&found.dead_letter_home);
         !std::mem::replace(&mut shared, true)
     });
+
     Ok((found, attempts))
 }
 
@@ -250,11 +264,13 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
     if waiting.is_empty() || !(in_inbox || grouped || hindrances::are_possible(tx).await?) {
         return Ok(Vec::new());
     }
+
     let around = streams::circumstances(tx).await?;
     let mut notes = Vec::new();
     if in_inbox {
         notes.extend(around.starved(Some(service)));
     }
+
     let claims_stopped =
         !around.idle_instances.is_empty() || around.partition_map_valid == Some(false);
     if grouped
@@ -269,6 +285,7 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
                 .filter_map(|(_, row)| around.held_up(&row.read()?)),
         );
     }
+
     Ok(notes)
 }
 
@@ -285,6 +302,7 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
             messages.push(message);
         }
     }
+
     if messages.len() > OF_OPERATION {
         messages.truncate(OF_OPERATION);
         context.console.warn(&format!(
@@ -294,6 +312,7 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
             command!("message report -").line()
         ));
     }
+
     Ok(messages)
 }
 

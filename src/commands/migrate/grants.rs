@@ -41,6 +41,7 @@ impl Grants {
                 "--role is empty or contains control characters",
             ));
         }
+
         let unknown = "which tables the configured sagas and invariants use";
         let Context {
             settings, store, ..
@@ -53,6 +54,7 @@ impl Grants {
             .read_each(async |tx| privileges::needed(tx, &configured).await)
             .await?;
         let needed: Vec<_> = services.into_iter().flatten().collect();
+
         if !privileges::cover_our_schema(&needed) {
             context.console.warn(&format!(
                 "the whizbang_operator schema does not exist yet; run {}, then print the grants \
@@ -60,6 +62,7 @@ impl Grants {
                 command!("migrate run")
             ));
         }
+
         let (purpose, audience) = match self {
             Self {
                 read_only: true, ..
@@ -71,6 +74,7 @@ impl Grants {
             Self { runner: true, .. } => (Purpose::Running, "a runner"),
             _ => (Purpose::Acting, "reading and making changes"),
         };
+
         let mut script = if purpose == Purpose::Acting {
             DIRECT_ACCESS.to_owned()
         } else {

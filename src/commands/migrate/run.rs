@@ -34,6 +34,7 @@ impl Run {
                 ..self.change.clone()
             },
         )?;
+
         let (status, stand_alone) = read_status(context, self.stand_alone).await?;
         status.require_known()?;
         let planned = planned(&status, stand_alone.as_ref());
@@ -53,10 +54,12 @@ impl Run {
         } else {
             check_preconditions(context, planned.len() as u64, self.change.expect).await
         };
+
         let versions: Vec<_> = status
             .pending()
             .map(|migration| migration.version)
             .collect();
+
         step.items(planned)
             .selection(json!({"migrations": versions}))
             .parameters(json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}))
@@ -70,6 +73,7 @@ impl Run {
                 } else {
                     context.store.migrate(request, self.stand_alone).await?
                 };
+
                 OneStep::report(context, Action::Migrate, &settled)
             })
             .await
@@ -96,6 +100,7 @@ fn planned(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
     let pending =
         |migration| Outcome::new(migrate::item_name(migration), result, "would be applied");
     let schema = stand_alone.and_then(|wanted| wanted.outcome(false));
+
     schema
         .into_iter()
         .chain(status.pending().map(pending))
@@ -112,6 +117,7 @@ pub(super) async fn read_status(
     } else {
         None
     };
+
     context
         .store
         .read_bare(async |tx| {

@@ -25,6 +25,7 @@ impl Status {
         let mut summary = Summary::new();
         summary.insert("pending".to_owned(), json!(status.pending().count()));
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
+
         let ended = context.emit(&KIND, &status.migrations, &summary)?;
         context.console.note(&if up_to_date {
             "The whizbang_operator schema is up to date.".to_owned()
@@ -34,6 +35,7 @@ impl Status {
             "The whizbang_operator schema was created by a different version of whizbang."
                 .to_owned()
         });
+
         Ok(ended)
     }
 }

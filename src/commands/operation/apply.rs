@@ -37,6 +37,7 @@ impl Apply {
         context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
+
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
         let action = step.action();
         let left = operation.tally().pending;
@@ -49,6 +50,7 @@ impl Apply {
         let plan: PlanOptions = recorded::options(&operation.parameters)?;
         repeat_warnings(context, &plan);
         pace.warn_of_unused(context.console);
+
         step.needs_approver(operation.awaits)
             .precondition(canary_choice)
             .run(context, async |context, request| {
@@ -75,6 +77,7 @@ impl Apply {
             );
             return saga::by_hand::apply(context, request).await;
         }
+
         let verb = verbs::from_plan(context, request, &self.change).await?;
         bulk::apply(context, verb.as_ref(), request, self.chunk, pace).await
     }

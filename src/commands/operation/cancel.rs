@@ -38,10 +38,12 @@ impl Cancel {
                 .note("cancelled the request before it changed anything");
             return Ok(ExitStatus::Ok.into());
         }
+
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
         check_expected(operation.tally().matched(), self.change.expect)?;
+
         // This takes effect at once, whereas the cancellation itself needs a runner.
         let is_abandoned = withdraws && context.store.abandon_request(self.id).await?;
         step.prompt(Prompt::Never)
@@ -66,6 +68,7 @@ async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusi
             Err(error) if error.status() == ExitStatus::Conflict && tries < TRIES => tries += 1,
             ended => break ended?,
         }
+
         find_open(context, id).await?;
         context
             .store
@@ -74,5 +77,6 @@ async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusi
     };
     let reported = report::report_recorded(context, id, request.action.name(), tally).await;
     follow_up(context.console, request.action, id, tally);
+
     reported.map(|()| ExitStatus::Ok.into())
 }

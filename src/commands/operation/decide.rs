@@ -38,6 +38,7 @@ impl Decide {
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
         let id = self.id;
         let name = operation.action.as_str();
+
         // An approved plan can still be rejected, which withdraws the approval.
         let open =
             operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
@@ -49,6 +50,7 @@ impl Decide {
                 )),
             );
         };
+
         let since = operation.started_at.ago(context.now());
         context.console.note(&format!(
             "{name} of {}, planned {since} by {} (role {}): {}",
@@ -57,19 +59,23 @@ impl Decide {
             operation.database_role,
             operation.reason
         ));
+
         context
             .console
             .note(&format!("selection: {}", operation.selection));
+
         let options = options(&operation.parameters);
         if !options.is_empty() {
             context
                 .console
                 .note(&format!("options: {}", Value::Object(options)));
         }
+
         context
             .console
             .note(&format!("items: {}", command!("audit show {id}")));
         repeat_warnings(context, &recorded::options(&operation.parameters)?);
+
         step.prompt(if decision == Decision::Approved {
             Prompt::Always
         } else {
@@ -93,6 +99,7 @@ async fn decide(
         .store
         .decide(request, &bulk::by(request), digest, decision)
         .await?;
+
     let now = find(context, id).await?;
     report::report_recorded(context, id, request.action.name(), now.tally()).await?;
     context.console.note(&match decision {
@@ -116,6 +123,7 @@ async fn decide(
             ),
         },
     });
+
     Ok(ExitStatus::Ok.into())
 }
 

@@ -41,10 +41,12 @@ pub fn sentence(all: &[ItemFate]) -> String {
             "possibly deleted without being handled",
         ),
     ];
+
     let counts = counts
         .iter()
         .filter(|(count, _)| *count > 0)
         .map(|(count, what)| format!(", {count} {what}"));
+
     format!(
         "{handled} of {} handled{}",
         all.len(),
@@ -60,6 +62,7 @@ pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemF
         console.warn(&format!("{} failed again: {error}", one.message_id));
         console.note(&format!("  details: {}", details(one).line()));
     }
+
     if refailed.len() > FEW {
         let list = command!("operation show {operation} --outcomes --each");
         console.note(&format!("  list all failures: {}", list.line()));
@@ -88,6 +91,7 @@ pub async fn report(
         .read(async |tx| outcomes::of_operation(tx, id, None).await)
         .await?;
     context.adopt_server_clock();
+
     let result = if all.is_empty() {
         "nothing to follow, because nothing was changed or all changes were undone".to_owned()
     } else {
@@ -97,6 +101,7 @@ pub async fn report(
     let mut groups: Vec<Group> = Vec::new();
     let each = each || context.console.layout().format == Format::Ids;
     let mut places = BTreeMap::new();
+
     for became in all {
         *fates.entry(became.fate).or_default() += 1;
         let refailed = became.fate.refailed();
@@ -109,6 +114,7 @@ pub async fn report(
         let place = *places
             .entry((became.fate, became.evidence, signature, own))
             .or_insert(groups.len());
+
         match groups.get_mut(place) {
             Some(group) => {
                 group.count += 1;
@@ -126,6 +132,7 @@ pub async fn report(
             }
         }
     }
+
     let rank = |fate: Fate| Fate::ALL.iter().position(|other| *other == fate);
     groups.sort_by_key(|group| {
         (
@@ -134,6 +141,7 @@ pub async fn report(
             group.first.ordinal,
         )
     });
+
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(id));
     for fate in Fate::ALL {
@@ -142,6 +150,7 @@ pub async fn report(
             json!(fates.get(&fate).copied().unwrap_or(0)),
         );
     }
+
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&result);
     if let Some(first) = groups
@@ -151,12 +160,14 @@ pub async fn report(
     {
         context.next_step("see the first failure", &details(first));
     }
+
     if fates.contains_key(&Fate::MaybeDeleted) {
         context.console.note(
             "some messages may have been deleted without being handled; the service deletes inbox \
              rows that have no handler or aren't leased within its retention period",
         );
     }
+
     Ok(())
 }
 

@@ -51,14 +51,17 @@ impl Show {
         context.console.note(&format!(
             "{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"
         ));
+
         if let Some(approval) = approver::approval_status(&found, context.now()) {
             context.console.note(&approval);
         }
+
         let id = self.id;
         let pruned = context
             .store
             .read_bare(async |tx| retention::pruned(tx, id).await)
             .await?;
+
         if let Some(pruned) = pruned {
             let known = if self.outcomes {
                 "; their message types and attempt counts are unknown"
@@ -66,10 +69,12 @@ impl Show {
                 ""
             };
             let items = counted(pruned.images, "item", "items");
+
             context
                 .console
                 .note(&format!("the saved rows of {items} were {pruned}{known}"));
         }
+
         if self.outcomes {
             outcomes::report(context, &found, self.id, self.each).await?;
         } else {
@@ -84,6 +89,7 @@ impl Show {
                 next_steps::print(context.console, &steps_to_finish(id, state));
             }
         }
+
         Ok(ExitStatus::Ok)
     }
 }
@@ -98,6 +104,7 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
     if done == 0 || !operation.action().is_some_and(lets_run) {
         return;
     }
+
     if done > MAX_OUTCOMES {
         let all = command!("operation show {id} --outcomes");
         context
@@ -105,12 +112,14 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
             .note(&format!("view message outcomes: {}", all.line()));
         return;
     }
+
     let became = context
         .store
         .read_of(&operation.service, async |tx| {
             of_operation(tx, id, None).await
         })
         .await;
+
     match became {
         Ok(became) if became.is_empty() => context.console.note("since then: undone"),
         Ok(became) => {
@@ -136,6 +145,7 @@ pub(in crate::commands) async fn find_open(
     if found.is_open() {
         return Ok(found);
     }
+
     if found.action() == Some(Action::Runbook) && found.state == "running" {
         return Err(Error::conflict(
             "this runbook is still running or was stopped; the only way to resume it is to rerun \
@@ -150,12 +160,14 @@ pub(in crate::commands) async fn find_open(
             command!("operation show {id}")
         )));
     }
+
     let why = match found.state.as_str() {
         "running" => "the operation is still running or was interrupted, and can't be resumed or \
                       cancelled"
             .to_owned(),
         state => format!("the operation has already ended ({state})"),
     };
+
     Err(Error::conflict(why).hint(format!(
         "view its results with {}",
         command!("operation show {id}")
@@ -188,6 +200,7 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
         .read_bare(async |tx| operation(tx, id).await)
         .await?;
     context.adopt_server_clock();
+
     // Services in one database share the audit log. In a fleet, each answers only for its own
     // operations.
     let found = found.filter(|found| match context.store.scope() {
@@ -199,12 +212,14 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
     if let Some(found) = found {
         return Ok(found);
     }
+
     let request = context
         .store
         .read_bare(async |tx| requests::status(tx, id).await)
         .await
         .ok()
         .flatten();
+
     Err(match request {
         Some(request) => Error::not_found(format!(
             "request {id} has no operation: {}",

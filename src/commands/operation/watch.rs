@@ -64,6 +64,7 @@ impl Watch {
             };
             let waiting = count(waits);
             let refailed = count(Fate::refailed);
+
             let left = match operation.pending {
                 left if operation.is_open() => {
                     format!(
@@ -74,6 +75,7 @@ impl Watch {
                 }
                 _ => String::new(),
             };
+
             if !operation.is_open() && waiting == 0 {
                 outcomes::report(context, &operation, id, false).await?;
                 return Ok(if refailed == 0 {
@@ -82,11 +84,13 @@ impl Watch {
                     ExitStatus::Partial
                 });
             }
+
             let seen = format!("{}{left}", outcomes::sentence(&became));
             if seen != last_printed {
                 context.console.note(&seen);
                 last_printed = seen;
             }
+
             // The first failures are an early warning. The report at the end has them all, grouped
             // by error.
             if known.len() < outcomes::FEW {
@@ -96,6 +100,7 @@ impl Watch {
                 let again: Vec<&ItemFate> = became.iter().filter(again).collect();
                 outcomes::print_refailed(context.console, id, &again);
             }
+
             tokio::time::sleep(self.every).await;
         }
     }

@@ -52,6 +52,7 @@ impl Overview {
         };
         let services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
+
         let status = Vitals::status(&services);
         let mut notes: Vec<String> = services
             .iter()
@@ -65,6 +66,7 @@ impl Overview {
             })
             .flatten()
             .collect();
+
         let layout = context.console.layout();
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
             for service in &services {
@@ -74,6 +76,7 @@ impl Overview {
                     shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
                 notes.retain(|note| Some(note) != shown.as_ref());
             }
+
             let database = context.store.target().database.value.as_str();
             let draw = if context.fleet_member().is_some() {
                 screen::brief
@@ -84,6 +87,7 @@ impl Overview {
                 .iter()
                 .map(|service| draw(service, database, layout))
                 .collect();
+
             context.console.print_styled(&screens.join("\n"))?;
         } else {
             let layout = context.console.layout_mut();
@@ -94,8 +98,10 @@ impl Overview {
                     .columns
                     .get_or_insert_with(|| columns.map(str::to_owned).into());
             }
+
             report(context, &services)?;
         }
+
         notes.iter().for_each(|note| context.console.note(note));
         Ok(status)
     }
@@ -133,6 +139,7 @@ fn tables(service: &Vitals) -> Option<Rows> {
             .and_then(|streams| streams.surveys.get(&table))
             .copied(),
     };
+
     service
         .states
         .is_some()

@@ -50,16 +50,19 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         (true, true) => ": some work is on hold",
         (true, false) => ": no known problems",
     };
+
     screen.left_and_right(
         &format!("{} on {database}{nothing}", service.service),
         &instances(service, layout),
     );
+
     if let Some(standby) = service
         .standby()
         .filter(|standby| standby.counts_as() == State::Ok)
     {
         screen.line(CALM, &standby.message);
     }
+
     let style = |state: State| {
         if state == State::Critical {
             URGENT
@@ -67,6 +70,7 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
             SOON
         }
     };
+
     let now = now.into_iter().flat_map(|need| {
         let style = style(need.finding.state);
         let text = need.text.to_owned();
@@ -75,6 +79,7 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
             text: remedy.to_owned(),
             command: None,
         });
+
         [Line {
             style,
             text,
@@ -83,12 +88,14 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         .into_iter()
         .chain(remedy)
     });
+
     screen.section(
         URGENT,
         "NEEDS ATTENTION",
         starved(service).into_iter().chain(now).collect(),
     );
     screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
+
     let on_hold = on_hold.into_iter().map(|one| Line {
         style: Style::new(),
         text: one.text,
@@ -110,18 +117,21 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
         "NOT AVAILABLE IN THIS DATABASE",
         without_result(not_applicable(&service.findings)),
     );
+
     if let Some(automatic) = automatic(service) {
         screen.text.push('\n');
         wrap(&format!("No action needed: {automatic}."), screen.width)
             .iter()
             .for_each(|line| screen.line(CALM, line));
     }
+
     // The problems must not scroll away, so leave out the figures if the prompt would not fit below
     // them.
     let room = layout
         .height
         .unwrap_or(usize::MAX)
         .saturating_sub(1 + usize::from(!service.parts.is_empty()));
+
     for figures in [Screen::tables, Screen::dead_letter_chart] {
         let end = screen.text.len();
         figures(&mut screen, service, layout);
@@ -130,12 +140,14 @@ pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> Strin
             break;
         }
     }
+
     if !service.parts.is_empty() {
         screen.line(
             SOON,
             "counts are partial and may be too low; use --thorough to count everything",
         );
     }
+
     screen.text
 }
 
@@ -153,6 +165,7 @@ fn starved(service: &Vitals) -> Option<Line> {
     let text = "the inbox is stuck behind a message with no stream; dead-letter it to unblock the \
                 inbox"
         .to_owned();
+
     Some(Line {
         style: URGENT,
         text,
@@ -164,6 +177,7 @@ pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
     let Some((live, gone)) = service.instances() else {
         return "instances unknown".to_owned();
     };
+
     let gone = if gone > 0 {
         format!(", {gone} gone")
     } else {
@@ -195,6 +209,7 @@ fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> 
             None => lines.push((finding, vec![finding.name])),
         }
     }
+
     let line = |(finding, names): (&Finding, Vec<&str>)| Line {
         style: Style::new(),
         text: format!("{}: {}", names.join(", "), finding.message),
@@ -233,6 +248,7 @@ impl Screen {
             .min(WIDTH)
             .checked_sub(left.width() + right.width())
             .filter(|room| *room > 1);
+
         match room {
             Some(room) => self.line(
                 Style::new().bold(),
@@ -251,10 +267,12 @@ impl Screen {
         if lines.is_empty() {
             return;
         }
+
         // Only the first section is set apart, to save lines.
         if !self.text.contains("\n\n") {
             self.text.push('\n');
         }
+
         self.line(style, title);
         let indent = " ".repeat(INDENT);
         let short = lines
@@ -262,6 +280,7 @@ impl Screen {
             .map(|line| line.text.width())
             .filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
         let column = short.max().unwrap_or_default() + 2;
+
         for Line {
             style,
             text,
@@ -276,9 +295,11 @@ impl Screen {
                 self.styled(*style, &format!("{indent}{text}"), rest.trim_end());
                 continue;
             }
+
             for part in wrap(text, self.width.saturating_sub(INDENT)) {
                 self.line(*style, &format!("{indent}{part}"));
             }
+
             if !command.is_empty() {
                 self.line(Style::new(), &format!("{indent}{indent}{command}"));
             }
@@ -298,6 +319,7 @@ impl Screen {
         let Some(totals) = &service.dead_letters else {
             return;
         };
+
         let hours = totals.by_hour();
         let most = hours.into_iter().max().unwrap_or_default();
         let last = totals
@@ -319,6 +341,7 @@ impl Screen {
             }
         };
         self.text.push('\n');
+
         self.line(Style::new(), &truncate_width(&text, self.width));
     }
 }
@@ -328,9 +351,11 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
     const HEADS: [&str; 6] = [
         "waiting", "running", "retrying", "parked", "failing", "oldest",
     ];
+
     if service.states.is_none() {
         return Vec::new();
     }
+
     let rows = WorkTable::ALL.map(|table| {
         let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
         let more = if is_part { "+" } else { "" };
@@ -343,6 +368,7 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
         } else {
             table.name()
         };
+
         let cells = [
             count(service.rows(table, WorkState::Waiting)),
             count(service.rows(table, WorkState::Leased)),
@@ -354,8 +380,10 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
                 |age| format!("{}{more}", coarse(age)),
             ),
         ];
+
         (name, cells)
     });
+
     let widths: Vec<usize> = (0..HEADS.len())
         .map(|column| {
             rows.iter()
@@ -365,6 +393,7 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
                 .max(HEADS[column].len())
         })
         .collect();
+
     let aligned = |name: &str, cells: &[&str]| {
         let cells = cells
             .iter()
@@ -372,6 +401,7 @@ pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> 
             .map(|(cell, width)| format!("  {cell:>width$}"));
         format!("{name:<12}{}", cells.collect::<String>())
     };
+
     let lines = rows
         .iter()
         .map(|(name, cells)| aligned(name, &cells.each_ref().map(String::as_str)));

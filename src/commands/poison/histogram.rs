@@ -126,13 +126,16 @@ impl Histogram {
                 let mut tally = Tally::default();
                 let take = |counted| tally.add(group(counted, by));
                 poison::count(tx, &filter, by.column(), take).await?;
+
                 let mut histogram = tally.histogram(by.order(), limit);
                 for group in &mut histogram.groups {
                     group.key = group.key.take().map(|key| by.label(key));
                 }
+
                 Ok((tx.capabilities().service.clone(), histogram))
             })
             .await?;
+
         histogram::print(
             context,
             &KIND,
@@ -158,6 +161,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         }
         _ => (counted.key, None),
     };
+
     let oldest = Some(counted.oldest);
     let newest = Some(counted.newest);
     Group {

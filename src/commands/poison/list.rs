@@ -67,6 +67,7 @@ impl List {
 
         let mut selection = self.filter.typed(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
+
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of
         // attempts.
         if self.by_signature {
@@ -80,6 +81,7 @@ impl List {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
             selection.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
+
         let mut list = PoisonCandidates {
             // With a minimum of zero, the list has healthy messages too.
             selection: (!self.by_signature && filter.messages.attempts.least > Some(0))
@@ -89,6 +91,7 @@ impl List {
             by_signature: self.by_signature,
             order: self.sort,
         };
+
         listing::run(context, &mut list, &self.page).await
     }
 }
@@ -136,6 +139,7 @@ impl Place {
             stored: TimePlace::of(order, stored),
             table,
         };
+
         match order {
             CandidateOrder::Attempts => Self::Attempts {
                 tries: Reverse(key.tries),
@@ -169,6 +173,7 @@ impl Place {
         };
         let still = |table: &WorkTable| *table > own || *table == own && inclusive;
         let inclusive = WorkTable::ALL.into_iter().filter(still).collect();
+
         Start {
             tries,
             created_at,
@@ -188,6 +193,7 @@ impl Position for Place {
             } => (Some(tries.0.to_string()), stored.parts(), table),
             Self::Time { stored, table } => (None, stored.parts(), table),
         };
+
         tries
             .into_iter()
             .chain(stored)
@@ -201,6 +207,7 @@ impl Position for Place {
         if let Some(stored) = TimePlace::from_parts(parts) {
             return Some(Self::Time { stored, table });
         }
+
         let (tries, stored) = parts.split_first()?;
         let tries = Reverse(tries.parse().ok()?);
         Some(Self::Attempts {
@@ -240,6 +247,7 @@ impl listing::List for PoisonCandidates {
         let mut rows = poison::list(tx, candidates, start.as_ref(), limit).await?;
         rows.sort_by_cached_key(|(key, _)| Place::of(key, self.order));
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+
         let now = tx.now();
         let stalled = stalled(tx, &rows).await?;
         let found: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
@@ -265,8 +273,10 @@ impl listing::List for PoisonCandidates {
                     judged.next().unwrap_or_default(),
                 )
             };
+
             (key, row.map(of))
         };
+
         Ok(rows.into_iter().map(candidate).collect())
     }
 
@@ -312,6 +322,7 @@ impl listing::List for PoisonCandidates {
             ("view payload", command!("message show {id} --payload")),
             promote,
         ];
+
         steps
             .into_iter()
             .map(|(label, command)| (label, command.of(service)))
@@ -340,6 +351,7 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
     if waiting.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let around = streams::circumstances(tx).await?;
     let facts = streams::surrounded(tx, &waiting, None).await?;
     let stalls = |facts: Decoded<RowFacts>| {
@@ -347,6 +359,7 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
             .read()
             .is_some_and(|facts| cause(&facts, &around).stalls())
     };
+
     Ok(facts
         .into_iter()
         .filter_map(|(key, facts)| stalls(facts).then_some(key))
@@ -377,6 +390,7 @@ fn candidate(
         // The fate of a leased row is unknown until its worker reports.
         _ => None,
     };
+
     Candidate {
         work: row,
         state,

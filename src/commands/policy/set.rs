@@ -71,6 +71,7 @@ impl Set {
             ),
             None => "delete the rule".to_owned(),
         };
+
         let name = if environment == ANY {
             action.clone()
         } else {
@@ -88,6 +89,7 @@ impl Set {
             }
             None => approvals::drop_rule(tx, &action, &environment).await,
         };
+
         OneStep::new(context, Action::Policy, &self.change)?
             .items(vec![Outcome {
                 after: rule.clone(),
@@ -105,6 +107,7 @@ fn explain_forbidden(error: Error) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;
     }
+
     Error::new(
         ExitStatus::Forbidden,
         "only the owner of the whizbang_operator schema can change the policy",

@@ -71,6 +71,7 @@ impl Case {
                 .iter()
                 .find(move |problem| problem.policy == policy)
         };
+
         of(Some(RepairPolicy::Human))
             .or_else(|| of(Some(RepairPolicy::Compensate)))
             .or_else(|| of(Some(RepairPolicy::ProbeAndComplete)))
@@ -131,6 +132,7 @@ impl Case {
                 Next::Make | Next::Nothing => {}
             }
         }
+
         match &self.saga {
             Some(saga) => {
                 let standing = definition.standing(saga);
@@ -184,12 +186,14 @@ impl Sweep<'_> {
             self.found.unknown += 1;
             return;
         }
+
         let difference = self
             .ledger
             .as_mut()
             .and_then(|ledger| ledger.compare(definition, &saga));
         let overdue = definition.overdue(&saga, now);
         self.found.unknown += u64::from(definition.is_overdue_unknown(&saga, now));
+
         if let Some(since) = overdue {
             let amount = saga.amount.map(|amount| amount.to_string());
             let details = json!({"state": saga.state, "since": since, "amount": amount, "currency": saga.currency});
@@ -198,6 +202,7 @@ impl Sweep<'_> {
                 format!("past its deadline{}", for_so_long(now, since)),
             ));
         }
+
         let differs = match difference {
             Some(found) if found.difference == Difference::NotYetReported => {
                 self.found.not_yet_reported += 1;
@@ -209,11 +214,13 @@ impl Sweep<'_> {
             }
             None => false,
         };
+
         if overdue.is_some() || differs {
             let case = Case {
                 overdue,
                 ..Case::default()
             };
+
             self.sagas.insert(
                 saga.saga_id.clone(),
                 Case {
@@ -261,12 +268,14 @@ pub(super) async fn find(
         sagas,
         found,
     };
+
     let given = context.clock_is_given.then(|| context.now());
     let read = context.store.read(async |tx| {
         let now = given.unwrap_or(tx.now());
         sagas::each(tx, definition, |saga| sweep.take(saga, now)).await
     });
     read.await?;
+
     if let Some(ledger) = sweep.ledger.take() {
         sweep.found.uncompared = ledger.uncompared;
         let name = ledger.name.clone();
@@ -276,6 +285,7 @@ pub(super) async fn find(
         })?;
         orphans.for_each(|(key, found)| sweep.note(&key, found));
     }
+
     let Sweep {
         overdue,
         differences,
@@ -283,6 +293,7 @@ pub(super) async fn find(
         mut found,
         ..
     } = sweep;
+
     let mut problems = record_findings(
         context,
         definition,
@@ -292,6 +303,7 @@ pub(super) async fn find(
         overdue,
     )
     .await?;
+
     if compared {
         problems.extend(
             record_findings(
@@ -305,6 +317,7 @@ pub(super) async fn find(
             .await?,
         );
     }
+
     problems.extend(check_invariants(context, definition, service, &mut found.unchecked).await?);
     let mut cases: BTreeMap<String, Case> = BTreeMap::new();
     for (violation, problem) in problems {
@@ -314,6 +327,7 @@ pub(super) async fn find(
             .or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
         case.problems.push(problem);
     }
+
     add_repairs_and_sagas(context, definition, &mut cases).await?;
     for (saga_id, case) in cases {
         let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
@@ -323,6 +337,7 @@ pub(super) async fn find(
             ..case
         });
     }
+
     found.cases.sort_by_key(|case| {
         (
             case.urgency(),
@@ -330,6 +345,7 @@ pub(super) async fn find(
             case.saga_id.clone(),
         )
     });
+
     found.left_out = found.cases.len().saturating_sub(limit) as u64;
     found.cases.truncate(limit);
     Ok(found)
@@ -358,6 +374,7 @@ async fn record_findings(
         violations,
     )
     .await?;
+
     let urgency = if what == PAST_DEADLINE {
         Urgency::Late
     } else {
@@ -375,6 +392,7 @@ async fn record_findings(
             },
         )
     };
+
     Ok(open.into_iter().map(with_problem).collect())
 }
 
@@ -392,6 +410,7 @@ async fn check_invariants(
         .known("which invariants there are")?
         .value
         .clone();
+
     for invariant in invariants
         .iter()
         .filter(|one| one.saga.as_ref() == Some(&definition.name))
@@ -402,6 +421,7 @@ async fn check_invariants(
             Severity::Critical => Urgency::Critical,
             Severity::Warning => Urgency::Inconsistent,
         };
+
         match violations(context, invariant, service).await? {
             Ok(violations) => problems.extend(violations.into_iter().map(|violation| {
                 let what = format!("violates {name}");
@@ -418,6 +438,7 @@ async fn check_invariants(
             Err(error) => unchecked.push((name.clone(), error)),
         }
     }
+
     Ok(problems)
 }
 
@@ -431,25 +452,30 @@ async fn add_repairs_and_sagas(
         .store
         .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
         .await?;
+
     for begun in open {
         let case = cases.entry(begun.saga_id.clone()).or_default();
         case.begun = Some(begun);
     }
+
     let missing: Vec<String> = cases
         .iter()
         .filter(|(_, case)| case.saga.is_none())
         .map(|(id, _)| id.clone())
         .collect();
+
     if !missing.is_empty() {
         let sagas = context
             .store
             .read(async |tx| sagas::find(tx, definition, &missing).await)
             .await?;
+
         for saga in sagas {
             let case = cases.entry(saga.saga_id.clone()).or_default();
             case.saga = Some(saga);
         }
     }
+
     Ok(())
 }
 
@@ -480,6 +506,7 @@ impl Reconciliation {
             if limits.too_many_unanswered(*questions, left) {
                 break;
             }
+
             if case.saga.is_some() {
                 case.answers = questions
                     .ask_all(context, definition, &case.saga_id)
@@ -487,8 +514,10 @@ impl Reconciliation {
                 left -= each;
                 progress.add(each);
             }
+
             case.proposal = Some(case.propose(definition));
         }
+
         Ok(())
     }
 

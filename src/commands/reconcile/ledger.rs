@@ -66,6 +66,7 @@ impl LedgerFlags {
         let (Some(path), Some(as_of)) = (&self.ledger, &self.as_of) else {
             return Ok(None);
         };
+
         let now = context.now();
         let as_of =
             parse_time(as_of, now).map_err(|why| Error::usage(format!("--as-of: {why}")))?;
@@ -73,6 +74,7 @@ impl LedgerFlags {
             return Err(Error::usage("--as-of can't be in the future")
                 .hint("pass the time when the report was generated"));
         }
+
         let name = path.display().to_string();
         let source = File::open(path)
             .and_then(utf8)
@@ -93,6 +95,7 @@ impl LedgerFlags {
             self.currency.as_deref().unwrap_or("currency"),
         ]
         .map(|name| heading.place(name));
+
         let mut entries = Vec::new();
         let mut amounts = Column::default();
         while records.next_record()? {
@@ -100,25 +103,30 @@ impl LedgerFlags {
             let Some(row) = row.map_err(|why| records.refuse(None, &why))? else {
                 continue;
             };
+
             let field = |at: Option<usize>| {
                 at.and_then(|at| row[at].as_deref())
                     .unwrap_or_default()
                     .trim()
                     .to_owned()
             };
+
             let line = records.line();
             let key = field(key_at);
             let amount = field(amount_at);
+
             if key.is_empty() {
                 return Err(records.refuse(
                     Some(&self.key),
                     "the saga id is missing; remove the line if it is a total",
                 ));
             }
+
             let seen = amounts.see(line, &amount);
             seen.map_err(|why| {
                 records.refuse(Some(&self.amount), &format!("'{amount}' is {why}"))
             })?;
+
             entries.push(Entry {
                 line,
                 key,
@@ -126,21 +134,25 @@ impl LedgerFlags {
                 currency: Some(field(currency_at)).filter(|text| !text.is_empty()),
             });
         }
+
         if entries.is_empty() {
             return Err(Error::usage(format!(
                 "{name} has a header row but no payments; findings were not updated"
             )));
         }
+
         let shown = amounts.mark(self.decimal).map_err(|(line, why)| {
             refuse(&name, line, Some(&self.amount), &why)
                 .hint("specify `--decimal point` or `--decimal comma`")
         })?;
+
         if let Some((text, line)) = shown.decided {
             let mark = shown.mark.name();
             context.console.note(&format!(
                 "{name}: reading '{text}' with a {mark} because line {line} uses one"
             ));
         }
+
         let mut ledger = Ledger::new(&name, as_of);
         for Entry {
             line,
@@ -158,8 +170,10 @@ impl LedgerFlags {
                     &format!("'{amount}' is {why}"),
                 )
             })?;
+
             ledger.add(line, &key, money, currency.as_deref());
         }
+
         Ok(Some(ledger))
     }
 }

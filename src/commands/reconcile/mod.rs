@@ -103,6 +103,7 @@ impl Reconcile {
             self.change.break_glass.then_some("--break-glass"),
             "on this command",
         );
+
         let ledger = self.ledger.read(context)?;
         let service = context.store.read(async |tx| {
             if apply {
@@ -122,6 +123,7 @@ impl Reconcile {
         let Some(mut lock) = lock else {
             return Ok(ExitStatus::Ok);
         };
+
         let limits = Limits {
             repairs: self.max_repairs,
             unknown: self.max_unknown,
@@ -129,6 +131,7 @@ impl Reconcile {
         };
         let mut questions = Questions::at(self.rate);
         let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
+
         if apply && let Some((invariant, error)) = found.unchecked.pop() {
             let unknown =
                 format!("which sagas violate {invariant}, which affects how they are repaired");
@@ -138,14 +141,17 @@ impl Reconcile {
                 &format!("the invariant {invariant}"),
             ));
         }
+
         found
             .ask(context, &definition, &mut questions, limits)
             .await?;
+
         let too_many_unanswered = limits.too_many_unanswered(questions, 0);
         let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
         if !too_many_unanswered {
             check_expected(proposed, self.change.expect)?;
         }
+
         if let (Some(why), false) = (&why, too_many_unanswered) {
             OneStep::with_reason(context, Action::Reconcile, why, self.change.yes)?
                 .service(&service)
@@ -153,6 +159,7 @@ impl Reconcile {
                 .prompt(Prompt::OnTerminal)
                 .approve(context)
                 .await?;
+
             repairs::make(
                 context,
                 &definition,
@@ -163,11 +170,13 @@ impl Reconcile {
                 &mut lock,
             )
             .await?;
+
             book::failed_compensations(context, &definition, &service).await?;
             if found.repaired() {
                 refresh_findings(context, &definition, &service).await;
             }
         }
+
         let intent = match (too_many_unanswered, apply) {
             (true, _) => Intent::Refuse,
             (false, true) => Intent::Apply,
@@ -177,6 +186,7 @@ impl Reconcile {
         if !too_many_unanswered {
             return Ok(status);
         }
+
         let Questions { asked, unknown, .. } = questions;
         let rest = match found.unasked() {
             0 => String::new(),
@@ -185,11 +195,13 @@ impl Reconcile {
                 counted(rest, "remaining saga was", "remaining sagas were")
             ),
         };
+
         context.console.warn(&format!(
             "repairs were skipped because a participant seems to be down: {unknown} of {asked} \
              probes got no answer, and --max-unknown allows {}%{rest}",
             self.max_unknown
         ));
+
         Ok(ExitStatus::Failed)
     }
 }

@@ -23,6 +23,7 @@ fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
             case.resumable().is_some()
         }
     };
+
     let mut due = Vec::new();
     for (index, case) in found.cases.iter().enumerate() {
         new += u64::from(case.is_repair());
@@ -30,6 +31,7 @@ fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
             due.push(index);
         }
     }
+
     due
 }
 
@@ -48,6 +50,7 @@ pub(super) fn preview(
         );
         Some(Outcome::new(&case.saga_id, ItemResult::Pending, message))
     };
+
     let due = due(found, limits);
     let later = found
         .cases
@@ -60,6 +63,7 @@ pub(super) fn preview(
     );
     let later =
         later.map(|(_, case)| Outcome::new(&case.saga_id, ItemResult::Skipped, why.clone()));
+
     due.iter()
         .copied()
         .filter_map(describe)
@@ -85,10 +89,12 @@ pub(super) async fn make(
         if limits.too_many_unanswered(*questions, 0) {
             return Ok(());
         }
+
         lock.still_held().await?;
         let Some(task) = task(definition, case) else {
             continue;
         };
+
         let repaired = repair::run(context, &task, why, questions).await?;
         case.repaired = Some(repaired);
     }
@@ -113,6 +119,7 @@ fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
         }
         (_, repair) => (chief?.invariant.as_str(), repair?),
     };
+
     Some(Task {
         definition,
         saga: case.saga.as_ref()?,

@@ -30,11 +30,13 @@ pub(super) fn report(
             .filter(|case| proposed(case).0 == wanted)
             .count()
     };
+
     let names = ["compensate", "complete", "record", "wait", "human"];
     let mut summary: Summary = names
         .iter()
         .map(|name| ((*name).to_owned(), json!(count(name))))
         .collect();
+
     for (name, number) in [
         ("left_out", found.left_out),
         ("asked", questions.asked),
@@ -45,9 +47,11 @@ pub(super) fn report(
     ] {
         summary.insert(name.to_owned(), json!(number));
     }
+
     summary.insert("applied".to_owned(), json!(applied));
     let status = context.emit(&KIND, &found.cases, &summary)?;
     notes(context, definition, found, intent);
+
     let results: Vec<ItemResult> = found
         .cases
         .iter()
@@ -58,6 +62,7 @@ pub(super) fn report(
                 .map_or(ItemResult::Skipped, |repaired| repaired.outcome.result)
         })
         .collect();
+
     Ok(match super::status(&results) {
         ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
         ExitStatus::Ok => status,
@@ -78,6 +83,7 @@ fn notes(
             "no sagas can be repaired because invariant {invariant} could not be checked: {why}"
         ));
     }
+
     for outcome in found
         .cases
         .iter()
@@ -89,11 +95,13 @@ fn notes(
                 .warn(&format!("{}: {warning}", outcome.named))
         });
     }
+
     let repairs = found
         .cases
         .iter()
         .filter(|case| case.is_repair() && case.repaired.is_none())
         .count();
+
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
@@ -111,11 +119,13 @@ fn notes(
         }
         _ => {}
     }
+
     let human = found
         .cases
         .iter()
         .filter(|case| proposed(case).0 == "human")
         .count();
+
     if human > 0 {
         context.console.note(&format!(
             "{} manual review; list open findings with {}",
@@ -123,6 +133,7 @@ fn notes(
             command!("finding list --saga {} --state open", quote(name))
         ));
     }
+
     for (count, what) in [
         (
             found.left_out,
@@ -179,12 +190,14 @@ pub(super) fn message(case: &Case) -> String {
     if let Some(repaired) = &case.repaired {
         return repaired.outcome.message.clone();
     }
+
     let why = proposed(case).1.unwrap_or_default();
     let parts = [
         problems(case).join(", "),
         answers(case).join(", "),
         why.to_owned(),
     ];
+
     parts
         .into_iter()
         .filter(|part| !part.is_empty())

@@ -32,12 +32,14 @@ pub(super) fn chart(
     if layers.is_empty() {
         return Html::default();
     }
+
     let sum = |period: usize| {
         layers
             .iter()
             .map(|layer| layer.series.periods[period])
             .sum::<i64>()
     };
+
     let peak = (0..window.edges.len() - 1)
         .rev()
         .max_by_key(|period| sum(*period))
@@ -49,6 +51,7 @@ pub(super) fn chart(
             outside(layers)
         );
     }
+
     let keys: Html = layers
         .iter()
         .map(|layer| {
@@ -60,6 +63,7 @@ pub(super) fn chart(
             )
         })
         .collect();
+
     let marks: Html = changes
         .iter()
         .map(|time| {
@@ -70,6 +74,7 @@ pub(super) fn chart(
             )
         })
         .collect();
+
     html!(
         "<ul class='legend'>{0}{1}</ul><svg class='chart' height='166' role='img' \
          aria-label='{2}'><line class='grid' x2='100%' y1='{3}' y2='{3}'/><text \
@@ -124,6 +129,7 @@ fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html 
             ));
         }
     }
+
     bars.into_iter().collect()
 }
 
@@ -140,6 +146,7 @@ fn axis(window: &Window, clock: Clock) -> Html {
             clock.format(time, if is_day { "%-d %b" } else { "%H:%M" }),
         )
     };
+
     html!(
         "<line x2='100%' y1='{0}' y2='{0}'/>{1}",
         AXIS,
@@ -153,6 +160,7 @@ fn outside(layers: &[Layer<'_>]) -> Html {
     let sides = [(before, "earlier"), (after, "later")]
         .into_iter()
         .filter(|(count, _)| *count > 0);
+
     sides
         .map(|(count, when)| html!(" Not shown (stored {}): {}.", when, count))
         .collect()

@@ -48,10 +48,12 @@ impl Report {
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
         let usual = context.store.limits().statement;
         let within = self.within.unwrap_or(usual.min(WITHIN));
+
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context
             .store
             .limit_statements(within.max(Duration::from_millis(1)));
+
         let incidents = self.read_services(context).await;
         context.store.limit_statements(usual);
         context.adopt_server_clock();
@@ -68,6 +70,7 @@ impl Report {
         let Some(&(_, now)) = services.first() else {
             return Ok(Vec::new());
         };
+
         let [since, until] = [since, until].map(|time| time.map_or(now, |time| time.fix(now)));
         let until = until.min(now);
         let window = &Window::new(since, until).ok_or_else(|| {
@@ -80,6 +83,7 @@ impl Report {
         let redactor = &context.settings.redactor();
         let mut incidents = Vec::new();
         let mut summed = money::Summed::new();
+
         for (found, read_at) in services {
             let mut reader = Reader {
                 store: &mut context.store,
@@ -88,12 +92,14 @@ impl Report {
                 redactor,
                 gaps: Vec::new(),
             };
+
             if found.partial_view {
                 reader.left_out(
                     Part::DeadLetters,
                     "All figures are partial: row-level security may hide rows.",
                 );
             }
+
             let deaths = reader
                 .read(Part::DeadLetters, "the dead letters", async |tx| {
                     incident::deaths(tx, window).await
@@ -103,6 +109,7 @@ impl Report {
             let mut sums =
                 money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
             sums.extend(money::in_sagas(&mut reader, &context.settings, &mut summed).await);
+
             incidents.push(Incident {
                 service: found.service.clone(),
                 database: database.clone(),
@@ -127,9 +134,11 @@ impl Report {
                 left_out: reader.gaps,
             });
         }
+
         incidents
             .iter_mut()
             .for_each(|incident| incident.redact(redactor));
+
         Ok(incidents)
     }
 }
@@ -182,6 +191,7 @@ impl Reader<'_> {
                 masked(&self.redactor.redact_text(error))
             ),
         };
+
         self.gaps.push(Gap {
             part,
             why,
@@ -210,6 +220,7 @@ impl Reader<'_> {
             among: rows.first().map_or(0, |row| row.among),
             rows,
         };
+
         Some((largest(tenants), largest(customers)))
     }
 
@@ -241,6 +252,7 @@ impl Reader<'_> {
         let found = self
             .read(Part::StuckStreams, "the stuck streams", search)
             .await?;
+
         if !found.gaps.is_empty() {
             self.failed(
                 Part::StuckStreams,
@@ -249,6 +261,7 @@ impl Reader<'_> {
                 "",
             );
         }
+
         // A stream that is stuck in several tables counts once, by its oldest message.
         let mut seen = BTreeSet::new();
         let firsts = found
@@ -258,6 +271,7 @@ impl Reader<'_> {
         let series = self
             .window
             .series(firsts.map(|lane| (self.window.period_of(lane.place.since), 1)));
+
         if series.total() < found.streams.stuck || found.streams.more {
             let all = command!("stream blocked --stalled").of(self.service);
             self.left_out(
@@ -269,6 +283,7 @@ impl Reader<'_> {
                 ),
             );
         }
+
         Some(Stuck {
             count: found.streams.stuck,
             series,
@@ -301,6 +316,7 @@ impl Reader<'_> {
                 .of(self.service)
                 .line(),
         });
+
         Some(Largest {
             rows: rows.collect(),
             among: found.group_count,
@@ -322,6 +338,7 @@ impl Reader<'_> {
             fair_to_actors: true,
             ..OperationFilter::default()
         };
+
         let list = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &filter, TimeOrder::Newest, None, CHANGES as i64 + 1).await
         };
@@ -337,6 +354,7 @@ impl Reader<'_> {
                 ),
             );
         }
+
         operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| Change {
             result: counts(&operation),
@@ -354,6 +372,7 @@ impl Reader<'_> {
             reason: operation.reason,
             ticket: operation.ticket,
         });
+
         Some(changes.collect())
     }
 
@@ -372,12 +391,14 @@ impl Reader<'_> {
             .await;
         let held = held.unwrap_or_default();
         let parked = parked.unwrap_or_default();
+
         if held.len().max(parked.len()) > LISTED as usize {
             self.left_out(
                 Part::OnHold,
                 format!("Showing the latest {LISTED} holds and parks."),
             );
         }
+
         let held = held.iter().take(LISTED as usize).map(|(line, count)| {
             let decision = held::decision(line);
             Hold {
@@ -392,6 +413,7 @@ impl Reader<'_> {
                     .line(),
             }
         });
+
         let parked = parked
             .into_iter()
             .take(LISTED as usize)
@@ -404,6 +426,7 @@ impl Reader<'_> {
                     .of(service)
                     .line(),
             });
+
         let own = vitals
             .iter()
             .flatten()
@@ -424,6 +447,7 @@ impl Reader<'_> {
                     command: Command::new(&finding.command).of(service).line(),
                 })
             });
+
         held.chain(parked).chain(acknowledged).collect()
     }
 
@@ -436,11 +460,13 @@ impl Reader<'_> {
                 &error.with_causes(),
             )
         });
+
         let findings = &services
             .ok()?
             .iter()
             .find(|vitals| vitals.service == self.service)?
             .findings;
+
         for finding in needs::unknown(findings) {
             let what = format!(
                 "the result of {}",
@@ -448,12 +474,14 @@ impl Reader<'_> {
             );
             self.failed(Part::Needs, &what, finding.failed, &finding.message);
         }
+
         let tasks = needs::needs(findings).into_iter().map(|need| Task {
             check: need.finding.name,
             state: need.finding.state.word(),
             text: need.text.to_owned(),
             command: need.command.line(),
         });
+
         Some(tasks.collect())
     }
 }

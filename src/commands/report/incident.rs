@@ -133,6 +133,7 @@ impl Hold {
         } else {
             &self.reason
         };
+
         format!("{} ({actor}{reason})", self.what)
     }
 }
@@ -184,6 +185,7 @@ impl Incident {
         {
             texts.extend(affected.tenant.iter_mut().chain(&mut affected.customer));
         }
+
         for change in self.changes.iter_mut().flatten() {
             texts.extend(
                 [&mut change.actor, &mut change.reason]
@@ -191,9 +193,11 @@ impl Incident {
                     .chain(&mut change.ticket),
             );
         }
+
         for task in self.needs.iter_mut().flatten() {
             texts.extend([&mut task.text, &mut task.command]);
         }
+
         for hold in &mut self.on_hold {
             texts.extend(
                 [&mut hold.what, &mut hold.reason]
@@ -201,12 +205,14 @@ impl Incident {
                     .chain(&mut hold.actor),
             );
         }
+
         texts.extend(
             self.money
                 .iter_mut()
                 .filter_map(|sum| sum.currency.as_mut()),
         );
         texts.extend(self.left_out.iter_mut().map(|gap| &mut gap.why));
+
         for text in texts {
             *text = redactor.redact_text(text);
         }

@@ -36,10 +36,12 @@ fn timeline(incident: &Incident) -> Rows {
                 .find(|(table, _)| *table == wanted)
                 .map(|(_, series)| count(series))
         };
+
         let deaths = incident
             .deaths
             .as_ref()
             .filter(|_| from.is_some() && until.is_some());
+
         Period {
             from,
             until,
@@ -51,6 +53,7 @@ fn timeline(incident: &Incident) -> Rows {
             perspective: backlog(WorkTable::Perspective),
         }
     };
+
     Rows::of(TIMELINE, (0..=edges.len()).map(period))
 }
 

@@ -32,8 +32,10 @@ fn service(incident: &Incident, clock: Clock) -> String {
                 .iter()
                 .filter(|gap| parts.contains(&gap.part));
             document += &format!("\n## {title}\n\n{body}");
+
             document.extend(gaps.map(|gap| format!("\n> {}\n", text(&gap.why))));
         };
+
     let none = |known: bool, sentence| if known { sentence } else { "Unknown." };
 
     let tasks = incident
@@ -54,6 +56,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
             .since
             .map(|since| clock.short(since))
             .unwrap_or_default();
+
         vec![
             text(&hold.what),
             text(hold.actor.as_deref().unwrap_or_default()),
@@ -62,6 +65,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
             code(&hold.command),
         ]
     });
+
     section(
         "On hold",
         &[Part::OnHold],
@@ -79,11 +83,13 @@ fn service(incident: &Incident, clock: Clock) -> String {
                 .then(|| "approval skipped".to_owned()),
             change.undone.map(|undone| format!("{undone} since undone")),
         ];
+
         let ticket = change
             .ticket
             .as_ref()
             .map(|ticket| format!(" ({ticket})"))
             .unwrap_or_default();
+
         vec![
             clock.short(change.started_at),
             text(&change.action),
@@ -93,6 +99,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
             code(&change.operation_id.to_string()),
         ]
     });
+
     let unchanged = none(
         incident.changes.is_some(),
         "No changes were recorded in this period.",
@@ -121,6 +128,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
             )
         },
     );
+
     let figures = figures
         .into_iter()
         .chain(summary::facts(incident))
@@ -148,6 +156,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
             } else {
                 short_error(&group.error)
             };
+
             vec![
                 grouped(group.count),
                 grouped(group.needs_decision),
@@ -156,6 +165,7 @@ fn service(incident: &Incident, clock: Clock) -> String {
                 code(&group.command),
             ]
         });
+
     let no_errors = none(
         incident.errors.is_some(),
         "No dead letters were found in this period.",
@@ -193,5 +203,6 @@ fn service(incident: &Incident, clock: Clock) -> String {
         tenants.collect(),
         no_tenants,
     );
+
     document
 }

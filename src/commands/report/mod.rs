@@ -73,6 +73,7 @@ impl Report {
         if is_rows(context.console.layout()) {
             context.emit(&KIND, &incidents, &Summary::new())?;
         }
+
         self.print(context.console, &incidents, &[])
     }
 
@@ -83,11 +84,13 @@ impl Report {
             .into_iter()
             .flat_map(|answer| answer.value)
             .collect();
+
         if is_rows(fleet.console.layout()) {
             let report =
                 Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
             fleet.emit_recorded(report, Summary::new())?;
         }
+
         let missing = fleet
             .failures()
             .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()));
@@ -97,6 +100,7 @@ impl Report {
         if incidents.is_empty() {
             return Ok(Conclusion::from(ExitStatus::Ok).with_alert(alert(&[], &missing)));
         }
+
         self.print(fleet.console, &incidents, &missing)
     }
 
@@ -117,6 +121,7 @@ impl Report {
         let short = is_summary(layout);
         let prints_markdown = layout.format == Format::Markdown;
         let width = layout.width.unwrap_or(usize::MAX);
+
         if let Some(mut file) = self.destination()? {
             let extension = self
                 .to
@@ -134,9 +139,11 @@ impl Report {
             file.write(&render(incidents, missing, clock))?;
             file.finish()?;
         }
+
         if prints_markdown {
             console.print(&markdown::document(incidents, missing, clock))?;
         }
+
         if short {
             let several = incidents.len() + missing.len() > 1;
             let texts: Vec<String> = incidents
@@ -145,6 +152,7 @@ impl Report {
                 .collect();
             console.print(&texts.join("\n"))?;
         }
+
         let mut status = ExitStatus::Ok;
         for incident in incidents {
             for gap in incident.failures() {
@@ -157,11 +165,13 @@ impl Report {
                 status = ExitStatus::Partial;
             }
         }
+
         match &self.to {
             Some(path) => console.note(&format!("report written to {}", path.display())),
             None if short => console.note("add --to incident.html for the full report with charts"),
             None => {}
         }
+
         Ok(Conclusion::from(status).with_alert(alert(incidents, missing)))
     }
 
@@ -184,11 +194,13 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
         text,
         command,
     };
+
     alert.problems.extend(
         missing
             .iter()
             .map(|why| problem(State::Unknown, why.clone(), None)),
     );
+
     for (incident, name) in incidents.iter().zip(&names) {
         let about = |text: &str| {
             if names.len() > 1 {
@@ -197,6 +209,7 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
                 text.to_owned()
             }
         };
+
         for task in incident.needs.iter().flatten() {
             let state = State::from_word(task.state).unwrap_or(State::Unknown);
             alert.problems.push(problem(
@@ -205,25 +218,30 @@ fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
                 Some(task.command.clone()),
             ));
         }
+
         alert.problems.extend(
             incident
                 .failures()
                 .map(|gap| problem(State::Unknown, about(&gap.why), None)),
         );
+
         alert.notes.extend(
             incident
                 .on_hold
                 .iter()
                 .map(|hold| about(&format!("On hold: {}", hold.sentence()))),
         );
+
         let figures =
             summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
         alert.notes.push(about(&figures.join(". ")));
+
         let tenants = incident.tenants.iter().flat_map(|tenants| &tenants.rows);
         alert
             .tenants
             .extend(tenants.filter_map(|row| Some((row.tenant.clone()?, row.not_recovered))));
     }
+
     alert
 }
 

@@ -35,11 +35,13 @@ impl BodyPath {
         let mut path = clause
             .ok_or("expected keys separated by dots, such as `payload.total.amount`")?
             .path;
+
         match path[0].as_str() {
             "payload" => path[0] = "p".to_owned(),
             "body" => drop(path.remove(0)),
             _ => {}
         }
+
         path.insert(0, "event_data".to_owned());
         Ok(Self(path))
     }
@@ -54,6 +56,7 @@ pub(super) async fn in_bodies(
         reader.left_out(Part::Money, NO_PATH);
         return Vec::new();
     };
+
     let window = reader.window;
     let amount = amount.0.clone();
     let currency = currency.map(|path| path.0.clone());
@@ -62,12 +65,14 @@ pub(super) async fn in_bodies(
         .read(Part::Money, "the amounts in dead letters", sum)
         .await
         .unwrap_or_default();
+
     if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
         reader.left_out(
             Part::Money,
             "No dead letter has a number at the `--amount` path.",
         );
     }
+
     let sums = rows.into_iter().map(|row| Sum {
         source: if row.not_recovered {
             Source::NotRecovered
@@ -80,6 +85,7 @@ pub(super) async fn in_bodies(
         counted: row.counted,
         unknown: row.unknown,
     });
+
     sums.collect()
 }
 
@@ -111,6 +117,7 @@ pub(super) async fn in_sagas(
     if definitions.is_empty() {
         reader.left_out(Part::Money, NO_SAGAS);
     }
+
     let until = reader.window.until;
     let mut sums = Vec::new();
     for mut definition in definitions {
@@ -125,26 +132,31 @@ pub(super) async fn in_sagas(
         let Some((found, unknown, repeated)) = found else {
             continue;
         };
+
         if repeated > 0 {
             reader.left_out(
                 Part::Money,
                 format!("An earlier service's totals already include {repeated} of {what}."),
             );
         }
+
         if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
             reader.left_out(
                 Part::Money,
                 format!("The `[saga.{name}]` query returns no `amount`."),
             );
         }
+
         if unknown > 0 {
             reader.left_out(
                 Part::Money,
                 format!("Excluded {unknown} of {what} because they may or may not have ended."),
             );
         }
+
         sums.extend(found);
     }
+
     sums
 }
 
@@ -168,10 +180,12 @@ async fn of_kind(
         if saga.started_at.is_some_and(|began| began >= until) {
             return;
         }
+
         unknown += i64::from(definition.standing(&saga).terminal().is_none());
         let Some(judgement) = definition.judge(&saga, now) else {
             return;
         };
+
         let amount = saga.amount.map(|amount| amount.to_string());
         let identity = (
             definition.name.clone(),
@@ -179,10 +193,12 @@ async fn of_kind(
             saga.started_at,
             amount,
         );
+
         if summed.contains(&identity) {
             repeated += 1;
             return;
         }
+
         added.insert(identity);
         open.add(definition, &saga, now);
         if !judgement.reasons.is_empty() {
@@ -190,6 +206,7 @@ async fn of_kind(
         }
     })
     .await?;
+
     summed.append(&mut added);
     let mut sums = Vec::new();
     for (source, tally) in [(Source::OpenSagas, open), (Source::StuckSagas, stuck)] {
@@ -207,5 +224,6 @@ async fn of_kind(
             }
         }));
     }
+
     Ok((sums, unknown, repeated))
 }

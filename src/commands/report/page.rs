@@ -24,16 +24,19 @@ pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> 
                 verdict
             )
         });
+
         let links = links.chain(
             missing
                 .iter()
                 .map(|text| html!("<p class='verdict unknown'>{}</p>", text)),
         );
+
         html!(
             "<header><p class='kicker'>Services in this report</p>{}</header>",
             links.collect::<Html>()
         )
     });
+
     let services: Html = numbered()
         .map(|(number, incident)| service(number, incident, clock))
         .collect();
@@ -59,6 +62,7 @@ pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> 
         services,
         env!("CARGO_PKG_VERSION"),
     );
+
     page.0
 }
 
@@ -72,6 +76,7 @@ fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
         ("customers", "Customers", customers(incident)),
         ("money", "Money", money(incident)),
     ];
+
     let links = sections
         .iter()
         .map(|(id, title, _)| html!("<a href='#{}{}'>{}</a>", id, number, title));
@@ -84,6 +89,7 @@ fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
             body
         )
     });
+
     html!(
         "<article id='s{}'><header><p class='kicker'>Incident report</p><h1>{}</h1><p>{} \
          ({})</p><p class='small'>“Now” is {}, when the database was read.</p></header>\n\
@@ -112,6 +118,7 @@ fn opening(number: i64, incident: &Incident) -> Html {
             } else {
                 "value"
             };
+
             html!(
                 "<div><dt>{}</dt><dd class='{}'>{}</dd><dd class='small'>{}</dd></div>",
                 label,
@@ -121,6 +128,7 @@ fn opening(number: i64, incident: &Incident) -> Html {
             )
         },
     );
+
     let facts = summary::facts(incident).into_iter().map(|(label, text)| {
         html!(
             "{}<dd>{}</dd>",
@@ -128,6 +136,7 @@ fn opening(number: i64, incident: &Incident) -> Html {
             text
         )
     });
+
     html!(
         "<a class='verdict {}' href='#left{}'>{}</a>{}{}<dl class='figures'>{}</dl><dl \
          class='facts'>{}</dl>",
@@ -164,6 +173,7 @@ fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Ht
     if rows.is_empty() {
         return html!("<p class='empty'>{}</p>", empty);
     }
+
     html!(
         "<ol class='list {}'>{}</ol>",
         class,
@@ -198,6 +208,7 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
         .filter(|change| change.items_changed() > 0)
         .map(|change| change.started_at)
         .collect();
+
     let figure = |part: Part, title: &str, about: &str, layers: Vec<Layer<'_>>| {
         html!(
             "<figure><figcaption><h3>{}</h3><p class='small'>{}</p></figcaption>{}{}</figure>\n",
@@ -207,6 +218,7 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
             chart(&incident.window, &layers, &changes, clock),
         )
     };
+
     let deaths = incident.deaths.iter().flat_map(|deaths| {
         [
             Layer {
@@ -221,11 +233,13 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
             },
         ]
     });
+
     let stuck = incident.stuck.iter().map(|stuck| Layer {
         name: "stuck",
         colour: "amber",
         series: &stuck.series,
     });
+
     let backlog = incident.backlog.iter().map(|(table, series)| match table {
         WorkTable::Outbox => Layer {
             name: "outbox",
@@ -243,6 +257,7 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
             series,
         },
     });
+
     html!(
         "<p class='about'>The database keeps no history of stuck streams or of the backlog. Those \
          two charts show only what is still waiting, so the incident may have been \
@@ -273,12 +288,14 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
     let Some(errors) = &incident.errors else {
         return gaps(incident, Part::Errors);
     };
+
     let most = errors
         .rows
         .iter()
         .map(|group| group.count)
         .max()
         .unwrap_or(0);
+
     let row = |group: &ErrorGroup| {
         let text = if group.error.is_empty() {
             "No error text"
@@ -286,6 +303,7 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
             short_error(&group.error)
         };
         let waiting = counted(group.needs_decision, "needs a decision", "need a decision");
+
         html!(
             "<li><div><b class='count'>{}</b>{}</div><div><p>{}</p><p class='small'>{}{} to \
              {}{}</p><code class='command quiet'>{}</code></div></li>\n",
@@ -303,6 +321,7 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
             group.command,
         )
     };
+
     html!(
         "<p class='about'>Dead letters grouped by error signature, with ids, numbers and quoted \
          values removed.</p>{}{}",
@@ -339,6 +358,7 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
             title.to_lowercase()
         );
     }
+
     let most = all.rows.first().map_or(0, |row| row.count);
     let rows = all.rows.iter().map(|row| {
         let name = match (&row.customer, &row.tenant) {
@@ -352,6 +372,7 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
             (Some(name), None) | (None, Some(name)) => html!("<bdi>{}</bdi>", name),
             (None, None) => html!("<span class='small'>no tenant</span>"),
         };
+
         html!(
             "<tr><td>{}{}</td><td>{}</td><td>{}</td></tr>\n",
             name,
@@ -360,11 +381,13 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
             row.not_recovered
         )
     });
+
     let named = all
         .rows
         .iter()
         .filter(|row| row.tenant.is_some() || row.customer.is_some())
         .count();
+
     html!(
         "{}{}",
         table([title, "Dead letters", "Not recovered"], rows.collect()),
@@ -377,6 +400,7 @@ fn table(headings: [&str; 3], rows: Html) -> Html {
         .iter()
         .map(|heading| html!("<th>{}</th>", heading))
         .collect();
+
     html!(
         "<table><thead><tr>{}</tr></thead><tbody>{}</tbody></table>",
         headings,
@@ -391,6 +415,7 @@ fn money(incident: &Incident) -> Html {
              ended.</p>"
         );
     }
+
     let row = |sum: &Sum| {
         html!(
             "<tr><td><b>{}</b></td><td>{}</td><td>{}</td></tr>",
@@ -399,6 +424,7 @@ fn money(incident: &Incident) -> Html {
             sum.unknown
         )
     };
+
     let tables = summary::by_source(incident).map(|sums| {
         let title = format!("In {}", summary::source(&sums[0]));
         let unit = if sums[0].saga.is_some() {
@@ -406,16 +432,19 @@ fn money(incident: &Incident) -> Html {
         } else {
             "Messages"
         };
+
         table(
             [title.as_str(), unit, "No amount"],
             sums.iter().map(row).collect(),
         )
     });
+
     let about = html!(
         "<p class='about'>These amounts are affected, but not necessarily lost. The totals \
          overlap, so don't add them. Each message counts once, but one order may have several \
          messages. Saga totals reflect current status and include older sagas.</p>"
     );
+
     html!(
         "{}{}{}",
         (!incident.money.is_empty()).then_some(about),
@@ -436,10 +465,12 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
                 .map(|undone| ("unknown", format!("{undone} since undone"))),
             change.ticket.clone().map(|ticket| ("unknown", ticket)),
         ];
+
         let tags = tags
             .into_iter()
             .flatten()
             .map(|(class, text)| html!(" <span class='tag {}'>{}</span>", class, text));
+
         html!(
             "<li><div class='small'>{}</div><div><p><b>{}</b> by <bdi>{}</bdi>: \
              {}{}</p><blockquote dir='auto'>{}</blockquote><code class='command \
@@ -453,6 +484,7 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
             change.command,
         )
     };
+
     html!(
         "<p class='about'>Changes made with whizbang, who made them and why. Changes made any \
          other way are not in the audit log.</p>{}{}",
@@ -482,6 +514,7 @@ fn holds(incident: &Incident, clock: Clock) -> Html {
             hold.command,
         )
     };
+
     html!(
         "{}{}",
         list("steps", &incident.on_hold, summary::no_holds(incident), row),
@@ -499,6 +532,7 @@ fn tasks(incident: &Incident) -> Html {
             task.command,
         )
     };
+
     html!(
         "<p class='about'>Current problems, regardless of when they started. Acknowledged checks \
          are excluded.</p>{}{}",

@@ -51,6 +51,7 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
             } else {
                 ""
             };
+
             (
                 state,
                 format!(
@@ -81,11 +82,13 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
             detail: detail.filter(|_| count > Some(0)).unwrap_or_default(),
         }
     };
+
     let older = |count: i64| format!("{} from before this period", grouped(count));
     let left = incident
         .deaths
         .as_ref()
         .map(|deaths| format!("{} not recovered", grouped(deaths.not_recovered.total())));
+
     // Dead letters that name no tenant do not prove that none was affected.
     let tenants = incident
         .tenants
@@ -104,6 +107,7 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
             "items changed",
         )
     });
+
     let before = older(
         incident
             .backlog
@@ -111,6 +115,7 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
             .map(|(_, series)| series.before)
             .sum(),
     );
+
     [
         figure(
             "Dead letters",
@@ -158,6 +163,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         .errors
         .as_ref()
         .and_then(|errors| errors.rows.first());
+
     if let Some(group) = first.filter(|group| !group.error.is_empty()) {
         let count = counted(group.count, "dead letter", "dead letters");
         facts.push((
@@ -165,15 +171,18 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
             format!("{} ({count})", short_error(&group.error)),
         ));
     }
+
     let known: Vec<&[Sum]> = by_source(incident)
         .filter(|sums| sums.iter().any(|sum| sum.amount.is_some()))
         .collect();
+
     for (place, sums) in known.iter().enumerate() {
         let amounts: Vec<String> = sums
             .iter()
             .filter(|sum| sum.amount.is_some())
             .map(amount)
             .collect();
+
         let more = if sums
             .iter()
             .any(|sum| sum.unknown > 0 || sum.amount.is_none())
@@ -182,15 +191,18 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         } else {
             ""
         };
+
         let label = if place == 0 { "Money" } else { "" };
         facts.push((
             label,
             format!("{} in {}{more}", amounts.join(" + "), source(&sums[0])),
         ));
     }
+
     if known.is_empty() && incident.lacks(Part::Money) {
         facts.push(("Money", UNKNOWN.to_owned()));
     }
+
     facts
 }
 
@@ -232,12 +244,14 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: boo
         String::new()
     };
     lines.push(format!("{about}{}", verdict(incident).1));
+
     for task in incident.needs.iter().flatten() {
         lines.extend([
             format!("  {}", task.text),
             format!("      {}", task.command),
         ]);
     }
+
     lines.extend((!incident.on_hold.is_empty()).then(|| "On hold:".to_owned()));
     for hold in &incident.on_hold {
         lines.extend(
@@ -246,6 +260,7 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: boo
                 .map(|line| format!("  {line}")),
         );
     }
+
     lines.push(String::new());
     let figures = figures(incident).map(
         |Figure {
@@ -263,17 +278,20 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: boo
             )
         },
     );
+
     // A part that the schema lacks is noted once already, under another part that needs it.
     let gaps = incident
         .left_out
         .iter()
         .filter(|gap| !gap.failed && gap.part != Part::OnHold)
         .map(|gap| ("Note", gap.why.clone()));
+
     for (mut label, value) in figures.into_iter().chain(facts(incident)).chain(gaps) {
         for line in wrap(&value, width.saturating_sub(23)) {
             lines.push(format!("  {:<21}{line}", std::mem::take(&mut label)));
         }
     }
+
     lines
         .iter()
         .map(|line| escape_terminal(line).into_owned() + "\n")

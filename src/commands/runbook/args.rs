@@ -74,30 +74,36 @@ impl RunbookArgs {
             console.print(EXAMPLE)?;
             return Ok(Some(ExitStatus::Ok));
         }
+
         if !self.check {
             return Ok(None);
         }
+
         let book = file::read(self.file(), program)?;
         console.note(&format!(
             "runbook {} is valid: {}",
             book.name,
             counted(book.steps.len(), "step", "steps")
         ));
+
         let Some(redactor) = configured_redactor(env) else {
             console.warn("the steps are not shown because the redaction settings are invalid");
             return Ok(Some(ExitStatus::Ok));
         };
+
         for (number, step) in (1..).zip(&book.steps) {
             let words: Vec<String> = redact_argv(&step.run, &redactor)
                 .iter()
                 .map(|word| quote_argument(word))
                 .collect();
+
             console.note(&format!(
                 "  {number}. {}: whizbang {}",
                 step.name,
                 words.join(" ")
             ));
         }
+
         console.note("use `--dry-run` instead of `--check` to preview its changes");
         Ok(Some(ExitStatus::Ok))
     }
@@ -117,6 +123,7 @@ impl RunbookArgs {
             return Err(Error::usage("a runbook can only run against one service")
                 .hint("pass a single `--schema`"));
         }
+
         let book = self.with_reason_and_ticket(book, context)?;
         let Some(_lock) = self
             .alone
@@ -125,6 +132,7 @@ impl RunbookArgs {
         else {
             return Ok(ExitStatus::Ok.into());
         };
+
         let redactor = context.settings.redactor();
         Steps {
             book: &book,
@@ -152,6 +160,7 @@ impl RunbookArgs {
             book.ticket,
             settings.ticket.as_ref().map(|ticket| &ticket.value),
         );
+
         for (name, text) in [("reason", &book.reason), ("ticket", &book.ticket)] {
             if text
                 .as_deref()
@@ -162,6 +171,7 @@ impl RunbookArgs {
                 )));
             }
         }
+
         Ok(book)
     }
 }
@@ -180,6 +190,7 @@ pub fn launcher(
             Some(parent.map(|parent| parent.to_string()).unwrap_or_default()),
         ),
     ];
+
     let output = &context.globals.output;
     let mut flags = Vec::new();
     if output.quiet {
@@ -188,6 +199,7 @@ pub fn launcher(
     if output.no_color {
         flags.push("--no-color");
     }
+
     flags.extend(std::iter::repeat_n(
         "--verbose",
         usize::from(output.verbose),

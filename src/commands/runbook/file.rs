@@ -94,6 +94,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
         let read = values
             .into_iter()
             .map(|value| T::deserialize(value).map_err(serde::de::Error::custom));
+
         read.collect::<std::result::Result<_, _>>().map(Self)
     }
 }
@@ -154,11 +155,13 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
         ))
         .hint(abbreviate(&suggest_fix(written)))
     })?;
+
     let stem = || {
         path.file_stem()
             .map(|stem| stem.to_string_lossy().into_owned())
             .unwrap_or_default()
     };
+
     runbook(file, stem, &program).map_err(|all| {
         let mut descriptions = all
             .iter()
@@ -168,6 +171,7 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
             "invalid runbook {shown}, {}",
             descriptions.next().unwrap_or_default()
         ));
+
         descriptions.fold(first, |error, more| error.hint(format!("also {more}")))
     })
 }
@@ -185,10 +189,12 @@ fn suggest_fix(line: &str) -> String {
             array(words.split_whitespace())
         );
     }
+
     let known = FORMAT
         .lines()
         .map(str::trim)
         .find(|form| form.split('=').next().map(str::trim) == Some(key));
+
     match known
         .and_then(|form| form.split_once("  "))
         .filter(|_| line.contains('='))
@@ -230,12 +236,14 @@ fn runbook(
             });
         }
     }
+
     if file.step.is_empty() {
         wrong.push(Mistake {
             at: 0,
             what: "the file has no [[step]]".to_owned(),
         });
     }
+
     let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
     for step in file.step {
         let named_at = step.name.span().start;
@@ -252,6 +260,7 @@ fn runbook(
                 what: format!("duplicate step name `{name}`"),
             });
         }
+
         let unknown = step
             .when
             .0
@@ -264,6 +273,7 @@ fn runbook(
                 condition.step
             ),
         }));
+
         let access = parse_command(&run, program).unwrap_or_else(|what| {
             wrong.push(Mistake {
                 at: run_at,
@@ -271,6 +281,7 @@ fn runbook(
             });
             StepAccess::default()
         });
+
         steps.push(Step {
             access,
             when: step.when.0.into_iter().map(condition).collect(),
@@ -282,9 +293,11 @@ fn runbook(
             run,
         });
     }
+
     if !wrong.is_empty() {
         return Err(wrong);
     }
+
     Ok(Runbook {
         name,
         reason: file.reason,
@@ -324,6 +337,7 @@ fn parse_command(
         }
         _ => {}
     }
+
     let argv = ["whizbang"]
         .into_iter()
         .chain(run.iter().map(String::as_str));
@@ -340,11 +354,13 @@ fn parse_command(
                 .lines()
                 .find_map(|line| line.trim().strip_prefix("tip: "));
             let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
+
             format!(
                 "has an invalid command: {}{tip}",
                 line.strip_prefix("error: ").unwrap_or(line)
             )
         })?;
+
     match matches.subcommand_name() {
         None => return Err("has an invalid command: no subcommand was given".to_owned()),
         Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
@@ -352,6 +368,7 @@ fn parse_command(
         }
         Some(_) => {}
     }
+
     let globals = Globals::from_arg_matches(&matches).map_err(|error| error.to_string())?;
     let connection = &globals.connection;
     let elsewhere = connection.database_url.is_some()
@@ -360,16 +377,19 @@ fn parse_command(
         || !connection.schemas.is_empty()
         || connection.all_schemas
         || connection.actor.is_some();
+
     if elsewhere {
         return Err(
             "sets a database, service or actor; set it for the whole runbook instead".to_owned(),
         );
     }
+
     if globals.output.quick {
         return Err(
             "can't use --quick, because later steps must not depend on partial results".to_owned(),
         );
     }
+
     if globals.output.format != Format::Table {
         return Err(
             "can't set an output format; runbooks read JSON, or the default output with `output = \
@@ -377,6 +397,7 @@ fn parse_command(
                 .to_owned(),
         );
     }
+
     let (path, arguments) = innermost_command(&matches);
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
     let changes = is_change(&path);
@@ -386,6 +407,7 @@ fn parse_command(
     } else {
         (flag("no_record") == Some(false)).then_some("--no-record")
     };
+
     Ok(StepAccess {
         changes,
         dry_run_flag,
@@ -406,6 +428,7 @@ mod tests {
                 .collect::<Vec<_>>()
                 .join("; ")
         };
+
         runbook(
             file,
             || "stem".to_owned(),
@@ -428,6 +451,7 @@ mod tests {
             (book.name.as_str(), book.yes, book.steps.len()),
             ("stem", false, 2)
         );
+
         let step = &book.steps[1];
         assert_eq!(step.allow.iter().copied().collect::<Vec<_>>(), [4]);
         assert_eq!(step.timeout, Some(Duration::from_secs(120)));

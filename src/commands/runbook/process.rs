@@ -38,6 +38,7 @@ impl Launcher {
             )
             .because(cause)
         })?;
+
         Ok(Self {
             program,
             flags,
@@ -65,16 +66,19 @@ impl Launcher {
             .args(words)
             .args(extra_flags)
             .args(&self.flags);
+
         if step.reports {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
             command.arg("--timeout").arg(duration::argument(timeout));
         }
+
         command
             .args(values)
             .env_clear()
             .envs(self.environment.iter().map(|(name, value)| (name, value)));
+
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         let cannot = |cause: std::io::Error| {
@@ -93,8 +97,10 @@ impl Launcher {
                 let _ = pipe.read_to_end(&mut printed).await;
                 let _ = tokio::io::copy(pipe.get_mut(), &mut tokio::io::sink()).await;
             }
+
             running.0.wait().await.map(|status| (status, printed))
         };
+
         let ended = match step.timeout {
             Some(timeout) => tokio::time::timeout(timeout + GRACE, ended).await,
             None => Ok(ended.await),
@@ -106,6 +112,7 @@ impl Launcher {
             };
             return Ok((ran, Some("the step timed out and did not stop".to_owned())));
         };
+
         let (status, printed) = ended.map_err(cannot)?;
         // A process killed by a signal has no exit code.
         let exit = status
@@ -116,6 +123,7 @@ impl Launcher {
             .reports
             .then(|| serde_json::from_slice::<Value>(&printed).ok())
             .flatten();
+
         Ok(match report {
             Some(report) => {
                 let rows = report["data"]

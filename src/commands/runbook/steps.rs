@@ -48,6 +48,7 @@ impl Steps<'_> {
         if let Some(request) = &request {
             context.store.begin_operation(request).await?;
         }
+
         let launcher = launcher(
             context,
             self.book,
@@ -55,6 +56,7 @@ impl Steps<'_> {
         )?;
         let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
         let mut exits = Vec::new();
+
         for (number, step) in (1..).zip(&self.book.steps) {
             let failed = lines.iter().any(|line| line.result == StepResult::Failed);
             let (line, exit) = if failed {
@@ -68,12 +70,14 @@ impl Steps<'_> {
             exits.push(exit);
             lines.push(line);
         }
+
         let exit = worst(exits);
         let outcomes: Vec<Outcome> = lines.iter().map(outcome).collect();
         let recorded = match &request {
             Some(request) => context.store.end_operation(request, &outcomes).await,
             None => Ok(()),
         };
+
         self.report(
             context,
             &lines,
@@ -81,6 +85,7 @@ impl Steps<'_> {
             request.map(|request| request.operation_id),
             exit,
         )?;
+
         recorded?;
         Ok(Conclusion::from(exit).with_alert(self.alert(context, &lines)))
     }
@@ -93,17 +98,20 @@ impl Steps<'_> {
             .iter()
             .zip(lines)
             .filter(|(_, line)| line.result == StepResult::Failed);
+
         let problems = failed.map(|(step, line)| {
             let exit = line
                 .ran
                 .as_ref()
                 .map(|ran| format!(" with exit code {}", ran.exit))
                 .unwrap_or_default();
+
             // The message of any other step is its output, which may contain a payload.
             let why = line
                 .message
                 .as_deref()
                 .filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
+
             // Pasting `--fail-if-new` would write its file, or find nothing new.
             let repeatable = without_fail_if_new(step);
             let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
@@ -127,6 +135,7 @@ impl Steps<'_> {
                     why.unwrap_or("Run its command to see why:")
                 ),
             };
+
             let is_only_new = why == Some(FOUND) && repeatable.run != step.run;
             Problem {
                 key: (!is_only_new).then(|| line.name.clone()),
@@ -136,10 +145,12 @@ impl Steps<'_> {
                 command: Some(Command::new(words.join(" ")).line()),
             }
         });
+
         let subject = format!(
             "{} on {}",
             self.book.name, context.settings.target.database.value
         );
+
         Alert {
             problems: problems.collect(),
             ..Alert::new("runbook", subject)
@@ -153,12 +164,14 @@ impl Steps<'_> {
                     .hint("set `reason` in the file, pass `--reason TEXT`, or set WHIZBANG_REASON"),
             );
         };
+
         let steps: Vec<Value> = self
             .book
             .steps
             .iter()
             .map(|step| json!({"step": step.name, "run": redact_argv(&step.run, &self.redactor)}))
             .collect();
+
         Ok(Request {
             operation_id: Uuid::now_v7(),
             action: Action::Runbook,
@@ -204,12 +217,14 @@ impl Steps<'_> {
             } else {
                 condition.clone()
             };
+
             if effective != *condition {
                 as_if = Some(format!(
                     "previewed as if its condition on `{}` were met",
                     condition.step
                 ));
             }
+
             match effective.holds(ran.get(condition.step.as_str()).copied()) {
                 Ok(true) => {}
                 Ok(false) => {
@@ -227,14 +242,17 @@ impl Steps<'_> {
                 }
             }
         }
+
         context.console.note(&format!(
             "step {number}/{}: {}",
             self.book.steps.len(),
             step.name
         ));
+
         let mut extra_flags = Vec::new();
         extra_flags.extend(step.access.dry_run_flag.filter(|_| self.dry_run));
         extra_flags.extend((self.yes && step.access.lacks_yes).then_some("--yes"));
+
         let begun = Instant::now();
         let dry_step = self.dry_run.then(|| without_fail_if_new(step));
         match launcher
@@ -258,6 +276,7 @@ impl Steps<'_> {
                     took: Some(begun.elapsed()),
                     ..self.line(step, result, Some(ran), message)
                 };
+
                 (line, exit)
             }
             Err(error) => (
@@ -298,17 +317,20 @@ impl Steps<'_> {
         summary.insert("dry_run".to_owned(), json!(self.dry_run));
         summary.insert("operation_id".to_owned(), json!(operation));
         summary.insert("exit_code".to_owned(), json!(exit as u8));
+
         summary.extend(
             tally
                 .fields()
                 .into_iter()
                 .map(|(key, value)| (key.to_owned(), value)),
         );
+
         // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
         let nothing_to_say = context.globals.output.quiet && exit == ExitStatus::Ok;
         if nothing_to_say && context.console.layout().is_for_people() {
             return Ok(());
         }
+
         context.emit(&KIND, lines, &summary)?;
         let mut totals = format!(
             "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
@@ -325,6 +347,7 @@ impl Steps<'_> {
         if self.dry_run {
             totals.push_str("; dry run: nothing was changed");
         }
+
         context.console.note(&totals);
         Ok(())
     }
@@ -339,6 +362,7 @@ fn without_fail_if_new(step: &Step) -> Step {
         if word == "--fail-if-new" {
             words.next();
         }
+
         let remembers = word.split('=').next() == Some("--fail-if-new");
         run.push(if remembers {
             "--fail-if-found".to_owned()
@@ -346,6 +370,7 @@ fn without_fail_if_new(step: &Step) -> Step {
             word.clone()
         });
     }
+
     Step {
         run,
         ..step.clone()
@@ -359,6 +384,7 @@ fn outcome(line: &Line) -> Outcome {
         StepResult::Failed => (ItemResult::Failed, Some("step-failed")),
         StepResult::NotRun => (ItemResult::Pending, Some("not-run")),
     };
+
     Outcome {
         named: line.name.clone(),
         target: None,

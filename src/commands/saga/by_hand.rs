@@ -59,6 +59,7 @@ impl ByHand {
             .probes
             .iter()
             .any(|probe| matches!(probe.call.what, Callee::Command(_)));
+
         if starts_program && context.fleet_member().is_some() {
             context.console.note(
                 "the saga was found, but the repair was not checked because --fleet doesn't run \
@@ -66,6 +67,7 @@ impl ByHand {
             );
             return Ok(Previewed::ready(1).into());
         }
+
         let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
         let (service, known, invariant, needs_approval) = context
@@ -80,6 +82,7 @@ impl ByHand {
                 let invariants = found.iter().filter(open).map(|one| one.invariant.clone());
                 let needs_approval =
                     approvals::needed(tx, repair.action(), environment.as_deref()).await?;
+
                 Ok((
                     service,
                     known,
@@ -88,6 +91,7 @@ impl ByHand {
                 ))
             })
             .await?;
+
         let overdue = definition
             .judge(&saga, context.now())
             .is_some_and(|judgement| judgement.late());
@@ -103,11 +107,13 @@ impl ByHand {
             repair,
             by,
         };
+
         let mut questions = Questions::at(RATE);
         let plan = plan(context, &task, &service, &known, &mut questions).await?;
         let is_ready = plan.result == ItemResult::Pending;
         let mut recorded = task.recorded(&task.key(service.clone()));
         recorded.revision = Some(saga.revision());
+
         let can_be_planned = if needs_approval && !is_ready {
             Err(Error::conflict(format!(
                 "nothing was planned: {}",
@@ -116,6 +122,7 @@ impl ByHand {
         } else {
             Ok(())
         };
+
         let conclusion = step
             .service(&service)
             .items(vec![plan])
@@ -132,6 +139,7 @@ impl ByHand {
                 finish(context, &definition, request.action, repaired).await
             })
             .await?;
+
         Ok(if self.change.dry_run && !is_ready {
             conclusion.with_status(ExitStatus::Conflict)
         } else {
@@ -197,6 +205,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     else {
         return Err(repair::not_one(saga_id, &[]));
     };
+
     // The approval covers this version only, so the repair does not start if the saga has changed
     // since.
     saga.version = version;
@@ -208,6 +217,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
         repair,
         by,
     };
+
     let planned = Request {
         named: vec![saga_id.to_owned()],
         ..request.clone()
@@ -220,6 +230,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
         &mut Questions::at(RATE),
     )
     .await?;
+
     finish(context, &definition, request.action, repaired).await
 }
 
@@ -235,6 +246,7 @@ async fn finish(
         .read(async |tx| Ok(tx.capabilities().service.clone()))
         .await?;
     book::failed_compensations(context, definition, &service).await?;
+
     if repaired.outcome.result == ItemResult::Done {
         let saga_id = &repaired.outcome.named;
         let (found, _) = context
@@ -245,6 +257,7 @@ async fn finish(
             refresh_findings(context, definition, &service).await;
         }
     }
+
     let status = repair::status(&[repaired.outcome.result]);
     let settled = Settled {
         operation_id: repaired.operation_id,
@@ -269,6 +282,7 @@ fn choose_invariant(
     let begun = same()
         .find(|known| known.state.is_open())
         .or_else(|| same().next());
+
     match (begun, findings) {
         (Some(begun), _) => begun.invariant.clone(),
         (None, [finding]) => finding.clone(),
@@ -309,6 +323,7 @@ async fn plan(
         Some(Refusal { code, why }) => (ItemResult::Skipped, Some(code.to_owned()), why),
         None => (ItemResult::Pending, None, effect(task, count, &replies)),
     };
+
     Ok(Outcome {
         code,
         ..Outcome::new(key.saga_id, result, message)
@@ -328,6 +343,7 @@ fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> Str
     let repair = task.repair;
     let saga = &task.definition.name;
     let invariant = task.invariant;
+
     format!(
         "{repair} {saga} for {invariant}; currently {}{held}",
         answers.join(", ")

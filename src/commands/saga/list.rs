@@ -51,12 +51,14 @@ impl List {
                 undated += u64::from(self.passes(&saga, standing));
                 return;
             }
+
             let is_recent = since
                 .as_ref()
                 .is_none_or(|since| saga.started_at.is_some_and(|at| at > since.fix(now)));
             let is_old = until
                 .as_ref()
                 .is_none_or(|until| saga.started_at.is_some_and(|at| at < until.fix(now)));
+
             if is_recent && is_old && self.passes(&saga, standing) {
                 matched += 1;
                 odd += u64::from(!saga.odd.is_empty());
@@ -73,15 +75,18 @@ impl List {
             }
         })
         .await?;
+
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched))]);
         let count = collector.print(context, &KIND, &summary)?;
         sources::note_odd(context, odd);
+
         if undated > 0 {
             context.console.note(&format!(
                 "excluded {} with an unknown start time",
                 counted(undated, "saga", "sagas")
             ));
         }
+
         Ok(if status == ExitStatus::Ok {
             self.page.status(context, count)
         } else {

@@ -35,6 +35,7 @@ impl Position for Place {
         let [order, rank, saga, saga_id] = parts else {
             return None;
         };
+
         let order = (*order).to_owned();
         let saga = (*saga).to_owned();
         let saga_id = (*saga_id).to_owned();
@@ -68,12 +69,14 @@ impl<R> PageCollector<R> {
             .map(Cursor::decode::<Place>)
             .transpose();
         let after = after.map_err(|error| foreign(error.to_string()))?;
+
         if after
             .as_ref()
             .is_some_and(|(place, _)| place.order != order)
         {
             return Err(foreign("the cursor is from a different list".to_owned()));
         }
+
         Ok(Self {
             after,
             prefix: context.cursor_prefix(),
@@ -90,6 +93,7 @@ impl<R> PageCollector<R> {
         {
             return;
         }
+
         self.rows.push((place, row));
         if self.rows.len() > self.wanted().saturating_mul(2).max(1_000) {
             self.cut();
@@ -118,6 +122,7 @@ impl<R> PageCollector<R> {
         self.cut();
         let more = self.rows.len() == self.wanted();
         self.rows.truncate(self.wanted() - 1);
+
         let next = self
             .rows
             .last()
@@ -133,17 +138,21 @@ impl<R> PageCollector<R> {
             .first()
             .map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
         let mut writer = context.console.report(kind)?;
+
         for (place, row) in &self.rows {
             writer.place(place, &self.prefix);
             writer.row(kind, row).map_err(output_failure)?;
         }
+
         writer
             .finish(Some(&page), summary)
             .map_err(output_failure)?;
         context.console.offer_next(&page);
+
         if let Some(show) = first {
             context.next_step("show the first saga", &show);
         }
+
         Ok(page.count)
     }
 }

@@ -42,10 +42,12 @@ impl Probe {
                 "probe '{name}' is not configured for this saga"
             )));
         }
+
         if known().next().is_none() {
             return Err(Error::config("no probes are configured for this saga")
                 .hint("add a [saga.NAME.probes.PROBE] section; see docs/sagas.md"));
         }
+
         let (found, unknown, status) = sources::find(context, &definitions, &self.ids).await?;
         let mut questions = Questions::at(self.rate);
         let mut rows = Vec::new();
@@ -61,6 +63,7 @@ impl Probe {
                     Answer::Repeated => 2,
                     Answer::Unknown(_) => 3,
                 }] += 1;
+
                 rows.push(ProbeRow {
                     kind: definition.name.clone(),
                     saga_id: saga.saga_id.clone(),
@@ -69,6 +72,7 @@ impl Probe {
                 });
             }
         }
+
         let names = ["durable", "not_durable", "repeated", "unknown"];
         let summary = names
             .iter()
@@ -76,6 +80,7 @@ impl Probe {
             .map(|(name, count)| ((*name).to_owned(), json!(count)));
         let shown = context.emit(&KIND, &rows, &Summary::from_iter(summary))?;
         sources::warn_unknown(context, &unknown);
+
         let shown = status_of_shown(shown, !found.is_empty(), !unknown.is_empty());
         Ok(if status == ExitStatus::Ok {
             shown

@@ -66,6 +66,7 @@ impl Report {
             if !is_counted(&saga, definition.standing(&saga), since) {
                 return;
             }
+
             if let Some(by) = self.by {
                 let period = saga.started_at.and_then(|time| by.period().of(time));
                 figures
@@ -74,14 +75,17 @@ impl Report {
                     .or_default()
                     .add(definition, &saga, now);
             }
+
             figures.all.add(definition, &saga, now);
         })
         .await?;
+
         let row = |(kind, tallies): (String, Tallies)| {
             let periods = tallies.periods.into_iter().map(|(from, tally)| PeriodRow {
                 from,
                 figures: tally.into(),
             });
+
             KindRow {
                 kind,
                 figures: tallies.all.into(),
@@ -90,6 +94,7 @@ impl Report {
         };
         let rows: Vec<_> = figures.into_iter().map(row).collect();
         let shown = context.emit(&KIND, &rows, &Summary::new())?;
+
         Ok(if status == ExitStatus::Ok {
             shown
         } else {

@@ -40,6 +40,7 @@ impl Show {
             [one] => next_step(one),
             _ => None,
         };
+
         for saga in found {
             let (row, complete) = load(context, saga, &mut notes).await?;
             rows.push(row);
@@ -47,12 +48,14 @@ impl Show {
                 status = ExitStatus::Partial;
             }
         }
+
         let any_known = !rows.is_empty();
         let shown = context.emit(&KIND, &rows, &Summary::new())?;
         notes.iter().for_each(|note| context.console.note(note));
         if let Some((what, next)) = next {
             context.next_step(what, &next);
         }
+
         sources::warn_unknown(context, &unknown);
         let shown = status_of_shown(shown, any_known, !unknown.is_empty());
         Ok(if status == ExitStatus::Ok {
@@ -100,6 +103,7 @@ async fn load(
         }
         Err(error) => return Err(error),
     };
+
     let mut entries = timeline::of_row(&saga);
     entries.extend(timeline::of_steps(steps.as_deref().unwrap_or_default()));
     let (found, changes) = context
@@ -107,12 +111,14 @@ async fn load(
         .read(async |tx| findings::of_saga(tx, &definition.name, &saga.saga_id).await)
         .await?;
     entries.extend(timeline::of_findings(&found, changes));
+
     let ids = [saga.saga_id.clone()];
     let repaired = context
         .store
         .read(async |tx| repairs::of_sagas(tx, &definition.name, Some(&ids)).await)
         .await?;
     entries.extend(timeline::of_repairs(&repaired));
+
     match &definition.messages {
         Some(messages) => {
             let (found, circumstances) = context
@@ -125,6 +131,7 @@ async fn load(
                     ))
                 })
                 .await?;
+
             let is_running = definition.standing(&saga) == Standing::Running;
             entries.extend(timeline::of_messages(&found, &circumstances, is_running));
             let left_out = found.left_out.iter();
@@ -136,6 +143,7 @@ async fn load(
             definition.name
         )),
     }
+
     let standing = definition.standing(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let mut saga = saga;
@@ -150,22 +158,27 @@ async fn load(
         let mut found = context.store.read(read).await?;
         saga.progress = Some(progress(&saga, &found).sentence(Some(context.now())));
         found.retain(|item| !["completed", "skipped"].contains(&item.state.as_str()));
+
         if found.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
             notes.push(format!(
                 "only the first {ITEMS_PER_STATE} items in each state are shown"
             ));
         }
+
         let redactor = context.settings.redactor();
         found
             .iter_mut()
             .filter_map(|item| item.error.as_mut())
             .for_each(|error| *error = redactor.redact_text(error));
+
         items = Some(found);
     }
+
     let next = (definition.is_of_library() && !judgement.reasons.is_empty())
         .then(|| library::next_step(&saga));
     saga.odd
         .extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
+
     let completion = steps
         .as_ref()
         .map(|steps| Completion::of(&definition.expected_steps, steps));
@@ -177,6 +190,7 @@ async fn load(
         items,
         timeline: timeline::sorted(entries),
     };
+
     Ok((
         SagaRow {
             kind: definition.name,
@@ -220,6 +234,7 @@ fn why(judgement: &Judgement) -> Vec<String> {
         .unknown
         .iter()
         .map(|test| format!("{}: could not be tested", test.name()));
+
     stuck.chain(slow).chain(unknown).collect()
 }
 
@@ -283,6 +298,7 @@ const DETAILS: [Field<SagaRow<Details>>; 7] = [
             .iter()
             .filter(|entry| entry.command.is_some())
             .collect();
+
         (!problems.is_empty())
             .then(|| Rows::of(timeline::PROBLEMS, problems))
             .into()

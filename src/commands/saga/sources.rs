@@ -53,6 +53,7 @@ impl SagaFlags {
             } else {
                 "no sagas are configured"
             });
+
             return Err(match &context.settings.profile {
                 Some(profile) => error.hint(format!(
                     "add a [saga.NAME] section for profile {}; see docs/sagas.md",
@@ -64,6 +65,7 @@ impl SagaFlags {
                 ),
             });
         }
+
         if let Some(name) = self
             .names
             .iter()
@@ -77,12 +79,14 @@ impl SagaFlags {
                 "saga '{name}' is not configured{}",
                 if has_library { " or found" } else { "" }
             ));
+
             return Err(if names.is_empty() {
                 error
             } else {
                 error.hint(format!("choose one of: {}", names.join(", ")))
             });
         }
+
         Ok(self.named(known))
     }
 
@@ -96,6 +100,7 @@ impl SagaFlags {
         if context.fleet_member().is_none() {
             return self.definitions(context, only).await;
         }
+
         let known = self.named(self.known(context, only).await?);
         if known.is_empty() {
             context
@@ -125,6 +130,7 @@ impl SagaFlags {
         let is_configured = |name: &String| known.iter().any(|definition| definition.name == *name);
         let has_all = !self.names.is_empty() && self.names.iter().all(is_configured);
         let mut found = Vec::new();
+
         if context.settings.library_sagas.value && only != Some(Source::Configured) && !has_all {
             match context
                 .store
@@ -143,6 +149,7 @@ impl SagaFlags {
                 Err(error) => context.console.warn(&error.with_causes()),
             }
         }
+
         known.retain(|_| only != Some(Source::Library));
         known.extend(found);
         Ok(known)
@@ -179,12 +186,14 @@ pub async fn each(
                 sagas::each(tx, definition, |saga| take(definition, saga, now)).await
             })
             .await;
+
         match read {
             Ok(()) => {}
             Err(error) if is_query_error(&error) => failed.push(error),
             Err(error) => return Err(error),
         }
     }
+
     after_queries(context, definitions, failed)
 }
 
@@ -198,6 +207,7 @@ fn after_queries(
     if failed.len() == definitions.len() && !failed.is_empty() {
         return Err(failed.swap_remove(0));
     }
+
     failed
         .iter()
         .for_each(|error| context.console.warn(&error.with_causes()));
@@ -253,22 +263,27 @@ pub async fn find(
             ids.push(id.to_owned());
         }
     };
+
     for id in &given.ids {
         if id != "-" {
             add(id);
             continue;
         }
+
         let Some((name, text)) = text_of(id, context.console)? else {
             continue;
         };
+
         entries(name, text, &["saga_id", "id"], |line, entry| match entry {
             Entry::Text(text) => add(unquoted(text)),
             Entry::Nameless => nameless.push(line),
         })?;
     }
+
     nameless
         .iter()
         .for_each(|line| context.console.warn(&format!("line {line} has no saga id")));
+
     let mut failed = Vec::new();
     let mut found = Vec::new();
     for definition in definitions {
@@ -285,6 +300,7 @@ pub async fn find(
             Err(error) => return Err(error),
         }
     }
+
     let status = after_queries(context, definitions, failed)?;
     // Compare without regard to case, because a UUID may be typed in capitals.
     let places: BTreeMap<String, usize> = ids
@@ -294,6 +310,7 @@ pub async fn find(
         .map(|(place, id)| (id.to_ascii_lowercase(), place))
         .collect();
     found.sort_by_key(|found| places.get(&found.saga.saga_id.to_ascii_lowercase()));
+
     let known: BTreeSet<String> = found
         .iter()
         .map(|found| found.saga.saga_id.to_ascii_lowercase())

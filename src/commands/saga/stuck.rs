@@ -66,6 +66,7 @@ impl Stuck {
                 let next = definition
                     .is_of_library()
                     .then(|| library::next_step(&saga));
+
                 collector.take(
                     place,
                     StuckSaga {
@@ -78,6 +79,7 @@ impl Stuck {
             }
         })
         .await?;
+
         let count = collector.print(context, &KIND, &counts.summary())?;
         for name in &counts.repairable {
             context.next_step(
@@ -85,11 +87,13 @@ impl Stuck {
                 &command!("reconcile {} --apply", quote(name)),
             );
         }
+
         counts
             .notes(&definitions)
             .iter()
             .for_each(|note| context.console.note(note));
         sources::note_odd(context, counts.odd);
+
         Ok(if status == ExitStatus::Ok {
             self.page.status(context, count)
         } else {
@@ -128,20 +132,24 @@ impl Counts {
             }
             return;
         };
+
         self.stuck += i64::from(!judgement.reasons.is_empty());
         let is_automatic = definition
             .repair
             .is_some_and(|policy| policy != RepairPolicy::Human);
+
         if is_automatic
             && !judgement.reasons.is_empty()
             && definition.standing(saga) != Standing::CompensationFailed
         {
             self.repairable.insert(definition.name.clone());
         }
+
         self.slow += i64::from(judgement.slow);
         for reason in &judgement.reasons {
             *self.by_test.entry(reason.test).or_default() += 1;
         }
+
         for &test in &judgement.unknown {
             *self
                 .unknown
@@ -158,17 +166,21 @@ impl Counts {
                 .map(|(_, count)| count)
                 .sum::<i64>()
         };
+
         let mut summary = Summary::new();
         summary.insert("looked_at".to_owned(), json!(self.looked_at));
         summary.insert("stuck".to_owned(), json!(self.stuck));
+
         for test in Test::ALL {
             let count = self.by_test.get(&test).copied().unwrap_or(0);
             summary.insert(format!("by_{}", test.name()), json!(count));
         }
+
         summary.insert("slow".to_owned(), json!(self.slow));
         for test in Test::ALL {
             summary.insert(format!("{}_unknown", test.name()), json!(unknown(test)));
         }
+
         let standing: i64 = self.unknown_standing.values().sum();
         summary.insert("standing_unknown".to_owned(), json!(standing));
         summary
@@ -184,6 +196,7 @@ impl Counts {
                 "{slow} more sagas are past their SLA but still making progress"
             )),
         }
+
         for (name, count) in &self.unknown_standing {
             notes.push(format!(
                 "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, or \
@@ -191,6 +204,7 @@ impl Counts {
                 counted(*count, "saga has", "sagas have")
             ));
         }
+
         for ((test, name), count) in &self.unknown {
             let definition = definitions
                 .iter()
@@ -209,12 +223,14 @@ impl Counts {
                 (Test::Progress, _) => "updated_at is not set and progress is not a timestamp",
                 (Test::State, _) => "no state is set",
             };
+
             notes.push(format!(
                 "saga.{name}: could not run the {} test on {} because {why}",
                 test.name(),
                 counted(*count, "saga", "sagas")
             ));
         }
+
         notes
     }
 }

@@ -115,8 +115,10 @@ pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
             .state
             .as_ref()
             .map_or_else(String::new, |state| format!(" ({state})"));
+
         Entry::new(step.at, "step", format!("{} {done}{state}", step.name))
     };
+
     steps.iter().map(entry).collect()
 }
 
@@ -132,8 +134,10 @@ pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Ent
             .actor
             .map_or_else(String::new, |actor| format!(" by {actor}"));
         let detail = format!("{} {}{who}{why}", finding.invariant, change.change);
+
         Some(Entry::new(Some(change.at), "finding", detail))
     };
+
     changes.into_iter().filter_map(entry).collect()
 }
 
@@ -147,6 +151,7 @@ pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
         } else {
             format!("; remaining: {}", known.remains.join(", "))
         };
+
         [
             Entry::new(Some(known.started_at), "repair", begun),
             Entry::new(
@@ -156,6 +161,7 @@ pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
             ),
         ]
     };
+
     repairs.iter().flat_map(entries).collect()
 }
 
@@ -206,6 +212,7 @@ fn of_event(event: &Event) -> Entry {
         .version
         .map_or_else(String::new, |version| format!(", version {version}"));
     let detail = format!("{}{version}", short_type(&event.event_type));
+
     Entry {
         message_id: Some(event.event_id),
         ..Entry::new(Some(event.created_at), "event", detail)
@@ -238,6 +245,7 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
                 "{name}, {state}, {}{error}",
                 counted(row.attempts, "attempt", "attempts")
             );
+
             Entry::new(Some(row.created_at), row.table.name(), detail)
         }
         Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
@@ -251,6 +259,7 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
                 table_name(&letter.source_table),
                 error(letter.error_text.as_deref())
             );
+
             Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
         }
         Some(Decoded::Unreadable(odd)) => {
@@ -262,6 +271,7 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             "processed or deleted while this command was running",
         ),
     };
+
     let dead_letter_id = (!entry.key.dead_letter_id.is_nil()).then_some(entry.key.dead_letter_id);
     Entry {
         message_id: Some(entry.message_id),

@@ -86,6 +86,7 @@ impl Blocked {
                 .flatten()
                 .min()
                 .map(|waiting| waiting.message_id);
+
             if self.id.is_none() {
                 context.console.note("no waiting messages are ready to run");
                 let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
@@ -96,6 +97,7 @@ impl Blocked {
                 return context.emit(&blocked_one::KIND, &[], &summary);
             }
         }
+
         if let Some(id) = self.id {
             let filter = blocked_one::LaneFilter {
                 tables: self.tables,
@@ -103,11 +105,13 @@ impl Blocked {
             };
             return blocked_one::run(context, id, self.scan_limit, &filter).await;
         }
+
         let judging = MessageFilter {
             judge: judge_for(&self.verdicts, &context.settings)?,
             verdicts: self.verdicts,
             ..MessageFilter::default()
         };
+
         let filter = streams::BlockedFilter {
             tables: self.tables,
             streams: None,
@@ -119,6 +123,7 @@ impl Blocked {
                 .map(|limit| limit.min(context.store.limits().statement)),
             hidden_in: None,
         };
+
         let conditions = with_tenant(self.conditions, self.tenant);
         let mut list = BlockedStreams {
             filter,
@@ -127,6 +132,7 @@ impl Blocked {
             cut: false,
             all: BTreeMap::new(),
         };
+
         listing::run(context, &mut list, &self.page).await
     }
 }
@@ -179,6 +185,7 @@ impl Position for Place {
             head,
         } = self;
         let since = since.to_pg_micros().to_string();
+
         vec![
             since,
             table.clone(),
@@ -192,6 +199,7 @@ impl Position for Place {
         let [since, table, stream, perspective, head] = parts else {
             return None;
         };
+
         let since = Instant::from_pg_micros(since.parse().ok()?);
         let stream = parse_uuid(stream).ok()?;
         let head = parse_uuid(head).ok()?;
@@ -235,10 +243,12 @@ impl listing::List for BlockedStreams {
                     .collect(),
             );
         }
+
         let after = after.map(|after| (&after.key, after.inclusive));
         let found = streams::blocked(tx, &filter, after, &around, limit).await?;
         let survey = found.survey();
         around.grouped = found.grouped;
+
         let service = tx.capabilities().service.clone();
         let known = ServiceSurvey {
             survey,
@@ -251,12 +261,14 @@ impl listing::List for BlockedStreams {
                 .collect(),
         };
         self.all.insert(service, known);
+
         let heads: Vec<&WorkRow> = found
             .lanes
             .iter()
             .filter_map(|row| row.head.as_read())
             .map(|head| &head.row)
             .collect();
+
         let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
         let mut judged = judged_rows(tx, &self.judging, judges, &heads)
             .await?
@@ -277,12 +289,14 @@ impl listing::List for BlockedStreams {
                     judgement,
                 }
             });
+
             BlockedLane {
                 place: lane.place,
                 stream_id,
                 head,
             }
         };
+
         Ok(found.lanes.into_iter().map(explain).collect())
     }
 
@@ -307,6 +321,7 @@ impl listing::List for BlockedStreams {
             ..
         } = &row.place;
         let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
+
         vec![
             ("stream_id", row.stream_id.into()),
             ("table", table_name(table).into()),
@@ -344,6 +359,7 @@ impl listing::List for BlockedStreams {
                 sentence
             }
         };
+
         let gaps = all
             .values()
             .flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
@@ -355,6 +371,7 @@ impl listing::List for BlockedStreams {
                 command!("stream blocked STREAM_ID")
             )
         });
+
         all.iter()
             .map(sentence)
             .chain(gaps)

@@ -50,6 +50,7 @@ pub async fn run(
             .min(context.store.limits().statement),
         asked: scan_limit.is_some(),
     };
+
     let shown = context.console.layout().shown(&KIND)?;
     let judging = MessageFilter {
         verdicts: wanted.verdicts.clone(),
@@ -71,6 +72,7 @@ pub async fn run(
     let mut waits = false;
     let mut healthy = true;
     let for_people = context.console.layout().is_for_people();
+
     for StreamDiagnosis {
         service,
         resolved,
@@ -86,6 +88,7 @@ pub async fn run(
             .for_each(|problem| context.console.warn(problem));
         healthy &= problems.is_empty();
         dead_letters += resolved.dead_letters;
+
         let stream = match resolved.subject(id) {
             Subject::Stream(stream) => Some(stream),
             Subject::Message(_) => None,
@@ -93,6 +96,7 @@ pub async fn run(
         known |= leads_somewhere;
         gaps.extend(not_searched);
         lanes.sort_by(|(a, _), (b, _)| (a.standing, &a.lane).cmp(&(b.standing, &b.lane)));
+
         let is_asked = |lane: &Diagnosed| lane.asked.is_some() || is_about(lane, id);
         // A person who asked about one message does not need the healthy lanes of its stream.
         if for_people && lanes.iter().any(|(lane, _)| is_asked(lane)) {
@@ -100,6 +104,7 @@ pub async fn run(
                 is_asked(lane) || matches!(lane.standing, Standing::Blocked | Standing::Stalled)
             });
         }
+
         waits |= lanes.iter().any(|(lane, _)| is_asked(lane));
         rows.extend(lanes.into_iter().map(|(diagnosis, judgement)| {
             InService::new(
@@ -112,11 +117,13 @@ pub async fn run(
             )
         }));
     }
+
     summary.insert("dead_letters".to_owned(), json!(dead_letters));
     summary.insert("not_searched".to_owned(), json!(gaps));
     for gap in &gaps {
         context.console.warn(gap);
     }
+
     if !known {
         // An unknown id is not a free stream: a typo must not sound like good news.
         let status = context.emit(&KIND, &rows, &summary)?;
@@ -124,6 +131,7 @@ pub async fn run(
         context.console.warn(&instead);
         return Ok(status_of_shown(status, false, true));
     }
+
     if rows.is_empty() {
         let asked: Vec<&str> = wanted.tables.iter().map(|table| table.name()).collect();
         context.console.note(&match asked.as_slice() {
@@ -135,13 +143,16 @@ pub async fn run(
             ),
         });
     }
+
     let status = context.emit(&KIND, &rows, &summary)?;
     identities
         .iter()
         .for_each(|identity| context.console.note(identity));
+
     if waits {
         context.next_step("report for a ticket", &command!("message report {id}"));
     }
+
     if dead_letters > 0 {
         let letters = counted(dead_letters, "dead letter", "dead letters");
         context.next_step(
@@ -149,6 +160,7 @@ pub async fn run(
             &command!("stream show {id}"),
         );
     }
+
     Ok(status)
 }
 
@@ -170,6 +182,7 @@ async fn examine(
         lanes,
         gaps,
     } = streams::examine(tx, id, search).await?;
+
     // A schedule or a cursor may be the only trace of a stream.
     let has_trace = checkup
         .affected
@@ -183,6 +196,7 @@ async fn examine(
         .map(|facts| diagnose(facts, &circumstances, Some(&service)))
         .collect();
     let lanes = judged(tx, judging, judges, lanes).await?;
+
     Ok(StreamDiagnosis {
         service,
         resolved,
@@ -219,6 +233,7 @@ pub async fn advice(
         .iter()
         .map(|(lane, _)| lane)
         .filter(|lane| in_the_way(lane) || is_about(lane, id));
+
     Ok(lanes
         .flat_map(|lane| {
             let best: Vec<_> = useful(lane)
@@ -226,6 +241,7 @@ pub async fn advice(
                 .filter(|remedy| remedy.command.is_some())
                 .take(1)
                 .collect();
+
             [Some(lane.verdict.clone()), lane.why.clone()]
                 .into_iter()
                 .flatten()
@@ -288,6 +304,7 @@ async fn judged(
     let passes = |judgement: &Option<Judgement>| {
         filter.admits_verdict(judgement.as_ref().map(|found| found.verdict))
     };
+
     Ok(lanes
         .into_iter()
         .filter(|(_, judgement)| passes(judgement))
@@ -310,6 +327,7 @@ fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
             None => format!("a row in {source}"),
         },
     };
+
     let stream = match resolved.stream_id {
         Some(stream) => format!("in stream {stream}"),
         None => "without a stream, so it neither waits for nor blocks other messages".to_owned(),
@@ -332,6 +350,7 @@ fn useful(lane: &Diagnosed) -> Vec<&Remedy> {
             remedy.does_something() || lane.remedies.len() == 1
         }
     };
+
     lane.remedies.iter().filter(is_useful).collect()
 }
 

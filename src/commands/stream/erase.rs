@@ -45,6 +45,7 @@ impl Erase {
                 .await?;
             streams.extend(left.iter().map(|left| left.stream_id));
         }
+
         streams.sort_unstable();
         streams.dedup();
         let selection = json!({"ids": streams.len(), "all": self.all});

@@ -47,6 +47,7 @@ impl Park {
             },
             ..WorkFilter::default()
         };
+
         let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
         let chosen = Chosen::new(
             verb.members(Members::work_rows(filter)),

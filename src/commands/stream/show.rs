@@ -54,12 +54,14 @@ impl Show {
             blocking: None,
         };
         let status = listing::run(context, &mut list, &self.page).await?;
+
         if let Some(id) = list.blocking {
             context.next_step(
                 "to see why messages are waiting and what you can do",
                 &command!("stream blocked {id}"),
             );
         }
+
         match list.id {
             Some(id) if !list.known && list.conditions.is_empty() => {
                 let instead = other_ids::instead(context, id).await?;
@@ -108,10 +110,12 @@ impl StreamRows {
         if self.conditions.is_empty() {
             return Ok((stream.into_iter().collect(), None));
         }
+
         let matches = streams::matching(tx, &self.conditions, stream, MOST_MATCHES).await?;
         if matches.more {
             self.notes.insert(cut_note(MOST_MATCHES));
         }
+
         let (messages, found): (Vec<Uuid>, BTreeSet<Uuid>) = matches.messages.into_iter().unzip();
         Ok((found.into_iter().collect(), stream.map(|_| messages)))
     }
@@ -141,6 +145,7 @@ impl Position for EntryKey {
         let [stream, table, perspective, at, tie, dead_letter] = parts else {
             return None;
         };
+
         Some(Self {
             stream_id: parse_uuid(stream).ok()?,
             table_number: table.parse().ok()?,
@@ -176,6 +181,7 @@ pub(in crate::commands) fn explained(
                 Cause::NotBlocked => "claimable",
                 cause => cause.name(),
             };
+
             (state.to_owned(), cause.next_at(), blocking)
         }
         Some(Decoded::Read(EntryContent::DeadLetter(letter))) => (
@@ -259,10 +265,12 @@ impl listing::List for StreamRows {
         if streams.is_empty() {
             return Ok(Vec::new());
         }
+
         let around = streams::circumstances(tx).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
         let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
         self.known |= !entries.is_empty();
+
         let explain = |entry: Entry| {
             let (state, next_at, blocks) = explained(&entry, &around);
             ExplainedEntry {
@@ -272,6 +280,7 @@ impl listing::List for StreamRows {
                 blocks,
             }
         };
+
         Ok(entries.into_iter().map(explain).collect())
     }
 
@@ -290,6 +299,7 @@ impl listing::List for StreamRows {
             dead_letter_id: dead,
             ..
         } = &row.entry.key;
+
         let mut known = vec![
             ("stream_id", (*stream).into()),
             ("message_id", row.entry.message_id.into()),
@@ -300,6 +310,7 @@ impl listing::List for StreamRows {
         if !perspective.is_empty() {
             known.push(("perspective_name", perspective.clone().into()));
         }
+
         known
     }
 

@@ -45,6 +45,7 @@ impl Watch {
                 Error::usage("--every must be at least 500ms").hint("try `--every 1s` or longer")
             );
         }
+
         context.store.scope().single()?;
         match context.console.layout().format {
             Format::Table => self.live(context).await,
@@ -100,6 +101,7 @@ impl Watch {
             line.finish(None, &sample::summary(1))
                 .map_err(output_failure)?;
             before = Some(sample);
+
             // The warning about partial counts is normally printed when the command ends, which an
             // endless run never does.
             warned = warned || (self.samples.is_none() && depth::warn(context));
@@ -107,6 +109,7 @@ impl Watch {
             if self.samples.is_some_and(|samples| count >= samples) {
                 return Ok(ExitStatus::Ok);
             }
+
             tokio::time::sleep(pace.wait()).await;
         }
     }
@@ -136,12 +139,14 @@ impl Watch {
                 )),
             );
         }
+
         let Self {
             every,
             samples,
             read_only,
             ..
         } = self;
+
         let options = triage::Options {
             checks: self.options(context),
             every,

@@ -52,6 +52,7 @@ impl Sample {
             .ask(store, async |tx| activity::open_operations(tx, WORST).await)
             .await
             .flatten();
+
         Ok(Self {
             vitals,
             counters,
@@ -66,6 +67,7 @@ impl Sample {
         let Some(previous) = previous else {
             return self;
         };
+
         Self {
             since: Some(previous.vitals.now),
             previous_counters: previous.counters.clone(),
@@ -88,6 +90,7 @@ impl Sample {
             stored: now.stored - then.stored,
             taken: now.taken - then.taken,
         };
+
         (flow.stored >= 0 && flow.taken >= 0).then_some(flow)
     }
 
@@ -97,6 +100,7 @@ impl Sample {
             counts: self.vitals.table(table),
             flow: self.flow(table.wh_name()),
         };
+
         self.vitals
             .states
             .is_some()

@@ -23,6 +23,7 @@ impl Account {
         if !Uid::effective().is_root() {
             return Ok(Self { dropped: None });
         }
+
         ["postgres", "nobody"]
             .iter()
             .find_map(|name| User::from_name(name).ok().flatten())
@@ -59,6 +60,7 @@ impl Account {
                 "not a directory owned by the expected user",
             ));
         }
+
         fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
         self.own(folder)
     }
@@ -75,6 +77,7 @@ impl Account {
         let Some((uid, gid)) = self.dropped else {
             return true;
         };
+
         folder
             .ancestors()
             .skip(1)
@@ -88,6 +91,7 @@ impl Account {
                     } else {
                         0o001
                     };
+
                     found.mode() & search != 0
                 })
             })

@@ -40,6 +40,7 @@ impl Binaries {
                 .chain(package_folders())
                 .find_map(|folder| Self::in_folder(&folder)));
         };
+
         let folder = PathBuf::from(folder);
         Self::in_folder(&folder).map(Some).ok_or_else(|| {
             Error::new(
@@ -67,11 +68,13 @@ impl Binaries {
         if !complete(folder) {
             return None;
         }
+
         let target = folder.join("postgres").canonicalize().ok();
         let target = target
             .as_deref()
             .and_then(Path::parent)
             .filter(|target| complete(target));
+
         Some(Self {
             folder: target.unwrap_or(folder).to_path_buf(),
         })
@@ -107,6 +110,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("postgres"), "").unwrap();
         assert_eq!(Binaries::in_folder(folder.path()), None);
+
         std::fs::write(folder.path().join("initdb"), "").unwrap();
         let binaries = Binaries::in_folder(folder.path()).unwrap();
         assert_eq!(
@@ -123,6 +127,7 @@ mod tests {
             std::fs::write(real.path().join(name), "").unwrap();
             std::os::unix::fs::symlink(real.path().join(name), links.path().join(name)).unwrap();
         }
+
         let binaries = Binaries::in_folder(links.path()).unwrap();
         assert_eq!(
             binaries.program("psql"),

@@ -32,11 +32,13 @@ pub(super) fn initialise(
     if data.is_dir() {
         return Ok(());
     }
+
     let partial = folder.join("data.partial");
     let password = folder.join("password");
     if partial.is_dir() {
         fs::remove_dir_all(&partial).map_err(|error| folder_error(folder, error))?;
     }
+
     // The folder is already private when the password is written.
     fs::write(
         &password,
@@ -48,12 +50,14 @@ pub(super) fn initialise(
     )
     .and_then(|()| account.own(&password))
     .map_err(|error| folder_error(folder, error))?;
+
     let mut command = program(binaries, account, folder, "initdb");
     command
         .arg("--pgdata")
         .arg(&partial)
         .arg("--pwfile")
         .arg(&password);
+
     command.args([
         "--username",
         SUPERUSER,
@@ -62,13 +66,16 @@ pub(super) fn initialise(
         "--locale",
         "C",
     ]);
+
     command.args(["--auth-local", "trust", "--auth-host", "scram-sha-256"]);
     if !durable {
         command.arg("--no-sync");
     }
+
     let output = command
         .output()
         .map_err(|error| cannot_run("initdb", error))?;
+
     if !output.status.success() {
         return Err(
             Error::new(ExitStatus::Unavailable, "initdb failed").because(anyhow::Error::msg(
@@ -76,6 +83,7 @@ pub(super) fn initialise(
             )),
         );
     }
+
     fs::rename(&partial, &data).map_err(|error| folder_error(folder, error))
 }
 
@@ -122,6 +130,7 @@ fn attempt(
         ),
         Listen::SocketAndTcp(port) => ("127.0.0.1", port),
     };
+
     let log = File::create(log_file(folder)).map_err(|error| folder_error(folder, error))?;
     let log_too = log
         .try_clone()
@@ -134,12 +143,14 @@ fn attempt(
         .arg(socket_dir)
         .arg("-p")
         .arg(port.to_string());
+
     command.args([
         "-c",
         &format!("listen_addresses={addresses}"),
         "-c",
         "unix_socket_permissions=0700",
     ]);
+
     if !spec.durable {
         command.args([
             "-c",
@@ -150,14 +161,17 @@ fn attempt(
             "full_page_writes=off",
         ]);
     }
+
     for (name, value) in &spec.settings {
         command.arg("-c").arg(format!("{name}={value}"));
     }
+
     command
         .stdin(Stdio::null())
         .stdout(log)
         .stderr(log_too)
         .process_group(0);
+
     let mut child = command
         .spawn()
         .map_err(|error| cannot_run("postgres", error))?;
@@ -172,6 +186,7 @@ fn attempt(
         }
         thread::sleep(POLL);
     }
+
     // The server has either ended already or is too slow, so errors do not matter here.
     let _ = child.kill();
     let _ = child.wait();
@@ -192,6 +207,7 @@ fn program(binaries: &Binaries, account: Account, folder: &Path, name: &str) -> 
             command.env(kept, value);
         }
     }
+
     account.apply(&mut command);
     command
 }

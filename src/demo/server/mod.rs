@@ -103,9 +103,11 @@ impl Server {
                  directory",
             ));
         }
+
         account
             .own_folder(&folder)
             .map_err(|error| folder_error(&folder, error))?;
+
         let _starting = lock(&folder).map_err(|error| folder_error(&folder, error))?;
         if status(&folder) != Status::Absent
             && PidFile::read_live(&data_dir(&folder)).is_some_and(is_listening)
@@ -115,6 +117,7 @@ impl Server {
                 folder.display()
             )));
         }
+
         launch::initialise(&binaries, account, &folder, spec.durable)?;
         let socket_dir = socket_dir(&folder);
         account
@@ -144,6 +147,7 @@ impl Server {
         let pid = file.pid;
         let port = file.port;
         let socket_dir = file.socket_dir.clone();
+
         Self {
             folder,
             binaries,
@@ -165,6 +169,7 @@ impl Server {
             if self.has_ended() {
                 return Ok(());
             }
+
             match kill(self.pid, signal) {
                 Ok(()) | Err(Errno::ESRCH) => {}
                 Err(errno) => {
@@ -173,6 +178,7 @@ impl Server {
                     );
                 }
             }
+
             let end = Instant::now() + limit;
             while Instant::now() < end {
                 if self.has_ended() {
@@ -181,6 +187,7 @@ impl Server {
                 thread::sleep(POLL);
             }
         }
+
         Err(Error::new(
             ExitStatus::Failed,
             format!("the server (process {}) did not stop", self.pid),
@@ -305,6 +312,7 @@ fn socket_dir(folder: &Path) -> PathBuf {
     if folder.as_os_str().len() + "/.s.PGSQL.65535".len() < SOCKET_PATH_LIMIT {
         return folder.to_path_buf();
     }
+
     let digest = Sha256::digest(folder.as_os_str().as_bytes());
     let name: String = digest
         .iter()

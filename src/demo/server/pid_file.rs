@@ -39,6 +39,7 @@ impl PidFile {
             .parse::<i32>()
             .ok()
             .filter(|pid| *pid > 1)?;
+
         Some(Self {
             pid: Pid::from_raw(pid),
             port: lines.get(3)?.trim().parse().ok()?,

@@ -30,12 +30,15 @@ impl Acknowledged {
         let Some(number) = measured.value.number() else {
             return false;
         };
+
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
         let then = self.numbers.get(&measured.label);
+
         // Ages are whole seconds, so allow one second for rounding.
         if measured.unit == Unit::Age && then.is_some_and(|then| number <= then + elapsed + 1.0) {
             return false;
         }
+
         let ranges = [&measured.thresholds.warning, &measured.thresholds.critical];
         ranges
             .into_iter()
@@ -56,6 +59,7 @@ mod tests {
             warning: "5".parse().ok(),
             critical: "100".parse().ok(),
         };
+
         vec![Measured {
             label: "x".to_owned(),
             unit,
@@ -74,6 +78,7 @@ mod tests {
             at,
             until,
         };
+
         let later = at.saturating_add(Duration::from_secs(after));
         acknowledged.holds(later, state(now), &measured(unit, now))
     }

@@ -128,6 +128,7 @@ impl Thresholds {
                 (alerts(warning), alerts(critical))
             }
         };
+
         match (alarms, warns) {
             (Some(true), _) => State::Critical,
             (Some(false), Some(true)) => State::Warning,
@@ -203,6 +204,7 @@ mod tests {
             "it may be critical"
         );
         assert_eq!(bounds.judge(&Value::AtLeast(11.0)), State::Critical);
+
         // A greater value may be back in range.
         assert_eq!(
             thresholds("", "5:").judge(&Value::AtLeast(1.0)),

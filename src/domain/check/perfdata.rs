@@ -21,6 +21,7 @@ pub fn perfdata(measured: &[Measured]) -> String {
         let critical = range(&thresholds.critical);
         let separator = if text.is_empty() { "" } else { " " };
         let label = plain(label).replace('=', "-").replace('\'', "''");
+
         // No exponent and no thousands separator.
         let value = match value.number() {
             Some(number) => format!("{number}{}", unit.uom()),

@@ -54,11 +54,13 @@ impl FromStr for Range {
             None => (0.0, range),
         };
         let end = number(end, f64::INFINITY)?;
+
         if start > end {
             return Err(format!(
                 "the start ({start}) is greater than the end ({end})"
             ));
         }
+
         Ok(Self {
             start,
             end,
@@ -74,6 +76,7 @@ fn number(text: &str, empty: f64) -> Result<f64, String> {
     if text.is_empty() {
         return Ok(empty);
     }
+
     let digits = text
         .bytes()
         .all(|byte| byte.is_ascii_digit() || matches!(byte, b'.' | b'-' | b'+'));

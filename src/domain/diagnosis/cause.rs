@@ -238,24 +238,28 @@ pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
     if row.state_missing {
         return Cause::NeverClaimable(NeverClaimable::StateMissing);
     }
+
     if row.processed_at.is_some() {
         return match later {
             Some(at) if row.table == WorkTable::Perspective => Cause::FinishedButScheduled(at),
             _ => leased(row, around).unwrap_or(Cause::NotBlocked),
         };
     }
+
     if let Some(group) = &row.coalesce_group {
         return Cause::Coalescing(group.clone());
     }
     if let Some(at) = later {
         return scheduled(facts, at);
     }
+
     // Stamping follows shortly after the event is stored. Until then the row is leased repeatedly.
     if let Some(until) = facts.held_until.filter(|until| *until > around.now())
         && waits_long(row, around.now())
     {
         return Cause::AwaitsSequence { until };
     }
+
     projection(facts, around)
         .map(Cause::NeverClaimable)
         .or_else(|| leased(row, around).filter(|held| !lacks_instances(held, facts, around)))
@@ -297,6 +301,7 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
     if around.perspective_partitions && row.partition_number.is_none() && facts.owner.is_none() {
         return Some(NeverClaimable::NoPartition);
     }
+
     if row.perspective_name.as_deref() != Some(COLLECTIVE) {
         match facts.event {
             EventState::Missing => return Some(NeverClaimable::EventMissing),
@@ -308,6 +313,7 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
             EventState::None | EventState::Present | EventState::Unstamped => {}
         }
     }
+
     let cursor = facts.cursor.as_ref()?;
     match cursor
         .lock_expiry
@@ -327,6 +333,7 @@ fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
             instance_id,
         }));
     };
+
     Some(match (expiry >= around.now(), around.live(instance_id)) {
         (true, true) if row.awaits_stream_head() => Cause::AwaitsStreamHead,
         (true, true) => Cause::LiveLease {
@@ -359,6 +366,7 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     if around.partition_map_valid == Some(false) {
         return Cause::Unclaimed(Unclaimed::NoValidMap);
     }
+
     let claimers = around.claimers(facts);
     let owner = facts
         .partition
@@ -369,6 +377,7 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     if let Some(instance_id) = idle_owner.filter(|_| claimers.is_empty()) {
         return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
     }
+
     if let Some(partition) = facts.partition {
         return if waits_long(&facts.row, around.now()) {
             Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around))
@@ -376,6 +385,7 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
             Cause::NotBlocked
         };
     }
+
     match facts.owner {
         None if claimers.is_empty()
             && facts.row.table == WorkTable::Inbox

@@ -242,6 +242,7 @@ impl Circumstances {
         let others_since = self.living().map(|instance| instance.started_at).min()?;
         let window = u64::try_from(stopped.liveness_window_seconds).unwrap_or_default();
         let silent = SILENCE.max(Duration::from_secs(window.saturating_mul(2)));
+
         Some(
             stopped
                 .last_heartbeat_at
@@ -263,6 +264,7 @@ impl Circumstances {
         let after = |one: &&InstanceFacts| {
             one.live || !any_instance_alive || self.freed_by(one.instance_id).is_some()
         };
+
         self.instances
             .iter()
             .filter(after)
@@ -282,6 +284,7 @@ impl Circumstances {
                 .into_iter()
                 .collect();
         }
+
         let living = self.ranked();
         let count = i32::try_from(living.len()).unwrap_or(i32::MAX).max(1);
         let share = |rank: usize| match facts.row.partition_number {
@@ -296,6 +299,7 @@ impl Circumstances {
         let claims = |rank: usize, instance: Uuid| {
             owns(instance) || (share(rank) && !self.kept_from(facts, instance))
         };
+
         living
             .iter()
             .enumerate()
@@ -317,6 +321,7 @@ impl Circumstances {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
         }
+
         let sole = self
             .stream_holders
             .first()
@@ -346,6 +351,7 @@ impl Circumstances {
                 && facts.row.stream_id.is_none()
                 && self.stream_holders.iter().any(|holder| *holder != instance);
         };
+
         match facts.row.table {
             WorkTable::Perspective => owner.connected || self.instance(owner.instance_id).is_some(),
             WorkTable::Outbox | WorkTable::Inbox => {

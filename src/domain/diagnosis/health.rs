@@ -108,6 +108,7 @@ impl Topic {
         if symptoms.count == 0 || needs_instance && !around.any_instance_alive() {
             return None;
         }
+
         let age = symptoms.since.and_then(|since| around.now().since(since));
         let age = age.map_or_else(|| "an unknown time".to_owned(), coarse);
         let name = symptoms.name.as_deref().unwrap_or_default();
@@ -169,6 +170,7 @@ impl Topic {
                 doctor(),
             ),
         };
+
         Some(Problem {
             count: symptoms.count,
             summary,
@@ -222,6 +224,7 @@ impl Circumstances {
             .living()
             .filter_map(|one| self.describe_idle(one.instance_id))
             .collect();
+
         (!idle.is_empty() && self.claiming() == 0).then(|| Problem {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
             summary: "no live instance is allowed to claim work".to_owned(),
@@ -239,6 +242,7 @@ impl Circumstances {
             stage.map(describe_stage),
         ];
         let state: Vec<String> = state.into_iter().flatten().collect();
+
         Some(format!(
             "instance {id} at {} is in {}",
             self.instance(id)?.host_name,
@@ -260,5 +264,6 @@ fn describe_stage(stage: i32) -> String {
         90 => "Stopped",
         _ => "unknown",
     };
+
     format!("startup stage {stage} ({name})")
 }

@@ -141,6 +141,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     } = facts;
     rows.sort_by_key(|facts| order(&facts.row));
     rows.dedup_by_key(|facts| facts.row.message_id);
+
     let mut explained: Vec<(RowFacts, Cause)> = rows
         .into_iter()
         .map(|facts| {
@@ -148,6 +149,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
             (facts, cause)
         })
         .collect();
+
     let now = around.now();
     let blocks_followers = |(facts, cause): &(RowFacts, Cause)| {
         blocks(&facts.row, around) || facts.row.stream_id.is_some() && holds_back(cause)
@@ -165,6 +167,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         counts.ahead = Some(ahead);
         counts.blockers += 1;
     }
+
     counts.blockers = counts.blockers.max(i64::from(head.is_some()));
     let asked = asked.and_then(|id| {
         let place = explained
@@ -172,6 +175,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
             .position(|(facts, _)| facts.row.message_id == id)?;
         Some((place, explained[place].clone()))
     });
+
     let further = head.map_or_else(Vec::new, |head| {
         let behind = explained.split_off(head + 1);
         behind.into_iter().filter(blocks_followers).collect()
@@ -187,6 +191,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         None if counts.waiting.is_none() => Standing::Unknown,
         _ => Standing::Moving,
     };
+
     let mut diagnosed = Diagnosed {
         lane,
         standing,
@@ -200,10 +205,12 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         notes,
         remedies: Vec::new(),
     };
+
     diagnosed.why = diagnosed
         .subject
         .as_ref()
         .map(|(facts, cause)| sentence::why(facts, cause, around));
+
     diagnosed.asked = asked.and_then(|(place, (facts, cause))| {
         let (subject, _) = diagnosed.subject.as_ref()?;
         // Rows that were stored at the same moment do not wait for each other.
@@ -215,9 +222,11 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         let first = head
             .filter(|head| place > *head && later)
             .map(|_| subject.row.message_id);
+
         (subject.row.message_id != facts.row.message_id)
             .then(|| sentence::asked(&facts, &cause, first, now))
     });
+
     diagnosed.verdict = sentence::verdict(&diagnosed, around);
     diagnosed.remedies = remedies(&diagnosed, around, service);
     diagnosed.advise(None);

@@ -53,6 +53,7 @@ pub(super) fn remedies(
     if !lane.blocks && !cause.needs_attention() {
         return Vec::new();
     }
+
     let inputs = RemedyInputs {
         lane,
         facts,
@@ -63,6 +64,7 @@ pub(super) fn remedies(
     if facts.row.processed_at.is_some() || inputs.only_service_at_fault() {
         return vec![inputs.wait()];
     }
+
     vec![
         inputs.wait(),
         inputs.retry(),
@@ -84,6 +86,7 @@ pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Ver
             remedy.name == "park",
         )
     };
+
     remedies.sort_by_key(rank);
 }
 
@@ -146,6 +149,7 @@ impl RemedyInputs<'_> {
             }
             _ => false,
         };
+
         instance_at_fault && row.attempts <= 1 && !row.status.is_failed()
     }
 
@@ -173,6 +177,7 @@ impl RemedyInputs<'_> {
         if !self.lane.blocks {
             return "it isn't blocking other messages".to_owned();
         }
+
         let freed = match self.freed() {
             None => "the messages behind it can run (not counted)".to_owned(),
             Some(0) if self.lane.followers() == (0, true) => {
@@ -181,6 +186,7 @@ impl RemedyInputs<'_> {
             Some(0) => "the messages behind it still can't run".to_owned(),
             Some(count) => format!("{} behind it can run", messages(count)),
         };
+
         match self.remaining() {
             0 => freed,
             more => format!("{freed}, but {} still blocking", are(more)),
@@ -252,13 +258,16 @@ impl RemedyInputs<'_> {
             command.push(' ');
             command.push_str(flag);
         }
+
         if self.worked_on() {
             command.push_str(" --steal");
         }
+
         if self.facts.in_several_tables {
             command.push_str(" --table ");
             command.push_str(self.facts.row.table.name());
         }
+
         Command::new(command).of(self.service).line()
     }
 
@@ -268,6 +277,7 @@ impl RemedyInputs<'_> {
         } else {
             0
         };
+
         Remedy {
             name,
             effect: effect.into(),
@@ -288,6 +298,7 @@ impl RemedyInputs<'_> {
             still_blocked_by: self.remaining(),
             command: None,
         };
+
         match self.cause {
             Cause::RetryScheduled(at) if self.out_of_attempts() => {
                 later(format!("{} {}", at.relative_to(now), self.last_claim()))
@@ -402,9 +413,11 @@ impl RemedyInputs<'_> {
                 "no effect: it isn't blocked by its schedule or its lease",
             );
         }
+
         if self.claimable_already() && !self.out_of_attempts() {
             return self.nothing("retry", "no effect: it is already ready to run");
         }
+
         let row = &self.facts.row;
         let mut more = Vec::new();
         if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
@@ -413,6 +426,7 @@ impl RemedyInputs<'_> {
         if row.at_most_once.is_some() {
             more.push("--break-at-most-once");
         }
+
         let runs = match (self.cause, &row.at_most_once) {
             (Cause::NeverClaimable(NeverClaimable::StateMissing), _) => {
                 "its missing row is created and it runs now"
@@ -423,6 +437,7 @@ impl RemedyInputs<'_> {
             (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
             (_, None) => "it runs now",
         };
+
         let runs = match self.around.standstill() {
             None => runs.to_owned(),
             Some(_) if self.around.any_instance_alive() => {
@@ -430,6 +445,7 @@ impl RemedyInputs<'_> {
             }
             Some(_) => runs.replace(" now", " once an instance is running"),
         };
+
         Remedy {
             name: "retry",
             effect: format!("{runs}; {}", self.followers()),
@@ -447,6 +463,7 @@ impl RemedyInputs<'_> {
         if self.worked_on() && row.lease_expiry.is_some() {
             return self.nothing("release", "refused: it is leased to a live instance");
         }
+
         if row
             .scheduled_for
             .is_some_and(|time| time > self.around.now())
@@ -457,17 +474,20 @@ impl RemedyInputs<'_> {
                 "its lease would be cleared, but that isn't what blocks it",
             );
         }
+
         if self.claimable_already() {
             return self.nothing(
                 "release",
                 "no effect: its lease has expired, so it is already ready to run",
             );
         }
+
         let then = if self.out_of_attempts() {
             self.last_claim()
         } else {
             format!("it can run now; {}", self.followers())
         };
+
         Remedy {
             name: "release",
             effect: format!("its lease is cleared and {then}"),
@@ -484,6 +504,7 @@ impl RemedyInputs<'_> {
         if matches!(self.cause, Cause::Coalescing(_)) {
             return self.nothing("park", "refused: it is scheduled as part of a group");
         }
+
         let effect = match self.facts.row.table {
             _ if parked => "no effect: it is already parked".to_owned(),
             WorkTable::Inbox if !self.facts.row.is_unstored => {
@@ -507,6 +528,7 @@ impl RemedyInputs<'_> {
                 )
             }
         };
+
         let command = (!parked).then(|| self.command("park", &[]));
         Remedy {
             command,
@@ -524,6 +546,7 @@ impl RemedyInputs<'_> {
                 "refused: the service's dead-letter function would destroy it; retry it first",
             );
         }
+
         let mut more = match self.around.promotion {
             Promotion::Impossible => {
                 return self.nothing(
@@ -534,11 +557,13 @@ impl RemedyInputs<'_> {
             Promotion::NeedsGeneration => vec!["--generation '..'"],
             Promotion::Ready => Vec::new(),
         };
+
         let can_never_run = matches!(
             self.cause,
             Cause::NeverClaimable(NeverClaimable::EventBodyMissing)
         );
         more.extend(can_never_run.then_some("--give-up"));
+
         let fate = if can_never_run { "given up" } else { "held" };
         Remedy {
             name: "promote",

@@ -44,6 +44,7 @@ fn named(facts: &RowFacts) -> String {
         .message_type
         .as_deref()
         .map(|name| name.split(',').next().unwrap_or(name).trim());
+
     match name
         .and_then(|name| name.rsplit(['.', '+']).next())
         .filter(|name| !name.is_empty())
@@ -68,12 +69,14 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
             _ => format!("{name} is not stuck: no messages are waiting"),
         };
     };
+
     let id = named(facts);
     let short = phrase(facts, cause, now);
     let first = match lane.counts.waiting {
         Some(count) if count > 1 => format!("{id}, the first of {},", messages(count)),
         _ => id.clone(),
     };
+
     match lane.standing {
         Standing::Blocked if cause.stalls() => {
             format!(
@@ -141,6 +144,7 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
         .map_or_else(String::new, |waited| {
             format!(", the oldest for {}", coarse(waited))
         });
+
     match lane.followers() {
         (0, true) => "nothing is waiting behind it yet".to_owned(),
         (0, false) => "the messages behind it were not counted".to_owned(),
@@ -380,6 +384,7 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
             } else {
                 "it isn't blocking other messages"
             };
+
             let late = if late_to_be_grouped(row, now) {
                 format!("; it should have been sent by now, so {LATE_GROUPING}")
             } else {
@@ -426,6 +431,7 @@ fn silent(instance: Uuid, around: &Circumstances) -> String {
         || "is no longer registered".to_owned(),
         |silent| format!("has sent no heartbeat for {}", coarse(silent)),
     );
+
     format!("instance {instance}{} {silent}", host(around, instance))
 }
 
@@ -452,6 +458,7 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
     if let Some(fired) = occurrence.fired_at {
         text.push_str(&format!(", fired {}", fired.ago(now)));
     }
+
     if let Some(next) = occurrence.next_fire_at {
         let fires = if next > now {
             "next due"
@@ -460,16 +467,19 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
         };
         text.push_str(&format!(", {fires} {}", next.relative_to(now)));
     }
+
     if let Some(later) = occurrence.later_occurrences.filter(|later| *later > 0) {
         let (noun, verb) = if later == 1 {
             ("message", "is waiting")
         } else {
             ("messages", "are waiting")
         };
+
         text.push_str(&format!(
             "; {later} later {noun} from this schedule {verb} behind it"
         ));
     }
+
     text
 }
 
@@ -486,6 +496,7 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
                 }
                 _ => format!("and the lease {}", runs_out(*expires, now)),
             };
+
             format!(
                 "{}; no other instance can claim the message until the lease ends, {until}",
                 silent(*instance_id, around)
@@ -501,6 +512,7 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
                     )
                 }
             };
+
             format!("{}; {nobody}", silent(*instance_id, around))
         }
         DeadLease::InstanceAlive { instance_id, .. } => format!(
@@ -616,10 +628,12 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 (None, Some(reason)) => Some(format!("it is locked for {reason}")),
                 (None, None) => None,
             };
+
             let rewind = cursor.rewinding.then(|| match cursor.rewind_flagged_at {
                 Some(at) => format!("a rewind was requested {}", at.ago(around.now())),
                 None => "a rewind was requested".to_owned(),
             });
+
             held.into_iter()
                 .chain(rewind)
                 .collect::<Vec<_>>()
@@ -650,6 +664,7 @@ pub(super) fn notes(
     let mut notes = Vec::new();
     let now = around.now();
     let Some(head) = head else { return notes };
+
     if let Some(ahead) = counts.ahead.filter(|ahead| *ahead > 0) {
         let (verb, which) = if ahead == 1 {
             ("is", "it")
@@ -673,11 +688,14 @@ pub(super) fn notes(
                 phrase(facts, cause, now)
             ));
         }
+
         notes.push(note);
     }
+
     let resumes = explained
         .get(head)
         .is_some_and(|(_, cause)| !cause.stalls());
+
     if resumes && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls()) {
         notes.push(format!(
             "later in the stream, {} {}; that message needs attention",
@@ -685,9 +703,11 @@ pub(super) fn notes(
             phrase(facts, cause, now)
         ));
     }
+
     if around.promotion == Promotion::Impossible {
         return notes;
     }
+
     if let Some((facts, Cause::RetryScheduled(_))) = explained.get(head) {
         let row = &facts.row;
         let cap = backoff::DEFAULT_MAX_ATTEMPTS;
@@ -699,6 +719,7 @@ pub(super) fn notes(
             row.scheduled_for,
             now,
         );
+
         if let Some(dies) = dies {
             notes.push(format!(
                 "if it keeps failing, the service will dead-letter it in {} at the earliest (after \
@@ -707,5 +728,6 @@ pub(super) fn notes(
             ));
         }
     }
+
     notes
 }

@@ -37,6 +37,7 @@ impl Circumstances {
                 self,
             ))
         };
+
         self.instances.iter().filter_map(describe).collect()
     }
 
@@ -74,6 +75,7 @@ impl Circumstances {
                     Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. }
                 )
         );
+
         let id = facts.row.message_id;
         let now = self.now();
         hidden.then(|| {
@@ -105,6 +107,7 @@ impl Circumstances {
         else {
             return None;
         };
+
         let messages = match count {
             1 => format!("outbox message {first} is waiting for its event to get"),
             count => {
@@ -114,6 +117,7 @@ impl Circumstances {
                 )
             }
         };
+
         Some(format!(
             "{messages} a commit sequence, blocking later messages in the stream. The messages are \
              fine. Check the service's log to see why the commit stamper is delayed"
@@ -129,6 +133,7 @@ impl Circumstances {
         else {
             return None;
         };
+
         let (messages, they) = match count {
             1 => (format!("outbox message {first}"), "the message is"),
             count => (
@@ -136,6 +141,7 @@ impl Circumstances {
                 "the messages are",
             ),
         };
+
         Some(format!(
             "{messages} should have been grouped and sent by now; {they} fine, so {LATE_GROUPING}"
         ))
@@ -165,6 +171,7 @@ impl Circumstances {
                 )
             }
         };
+
         Some(format!(
             "{partitions}; check the service's logs to see why no instance has taken over, and \
              restart an instance"
@@ -182,6 +189,7 @@ impl Circumstances {
                 } else {
                     format!("{} partitions", owned.overdue)
                 };
+
                 match owned.instance_id {
                     Some(owner) => {
                         format!(

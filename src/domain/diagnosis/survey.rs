@@ -62,6 +62,7 @@ impl Survey {
             (1, Some(why)) => Some(format!("1 would resume automatically, but {why}")),
             (count, Some(why)) => Some(format!("{count} would resume automatically, but {why}")),
         };
+
         let stuck = match (self.streams.stuck, self.partial || self.streams.more) {
             (0, _) if self.partial => "no stuck streams were found".to_owned(),
             (0, _) if self.lanes == 0 && asked == SurveyScope::Some => {
@@ -75,6 +76,7 @@ impl Survey {
             (count, false) => format!("{count} streams are stuck and need attention"),
             (count, true) => format!("at least {count} streams are stuck and need attention"),
         };
+
         let partial = self
             .partial
             .then(|| "not all streams could be checked".to_owned());
@@ -121,6 +123,7 @@ mod tests {
             stuck,
             more: false,
         };
+
         Survey {
             lanes: all * 2,
             stalled: stuck * 2,
@@ -167,6 +170,7 @@ mod tests {
             said(3, 3, true, true),
             "at least 3 streams are stuck and need attention, not all streams could be checked"
         );
+
         let idle = said(3, 1, false, false);
         assert_eq!(
             idle,

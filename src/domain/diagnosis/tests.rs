@@ -137,6 +137,7 @@ fn each_cause_has_its_signs() {
         facts.row.instance_id = Some(id);
         facts.row.lease_expiry = expiry;
     };
+
     for (expected, facts) in [
         (
             "retry-scheduled",
@@ -304,10 +305,12 @@ fn a_split_inbox_row_without_stream_waits_for_the_owners_of_other_streams() {
         "unclaimed",
         "its own streams do not hinder the one instance"
     );
+
     // Partition 0 is the share of the first instance, and the second owns a stream.
     around.instances.push(instance(OTHER, true));
     around.stream_holders = [OTHER].into();
     assert_eq!(name(&facts, &around), "never-no-stream");
+
     around.split_inbox = false;
     assert_eq!(name(&facts, &around), "unclaimed");
 }
@@ -329,6 +332,7 @@ fn a_stream_lease_keeps_others_off_outbox_and_inbox_only_while_it_runs() {
         [OWN, OTHER],
         "no lease is written before September 2026"
     );
+
     let perspective = with(row(Perspective, 5), |f| f.owner = owned_by(OTHER, None));
     assert_eq!(
         around.claimers(&perspective),
@@ -381,6 +385,7 @@ fn nothing_blocks_an_inbox() {
         f.row.scheduled_for = Some(Instant::Infinity)
     });
     assert!(!blocks(&parked.row, &around()));
+
     let lane = lane(
         Inbox,
         vec![row(Inbox, 5), parked.clone()],
@@ -404,6 +409,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
     let next = with(row(Outbox, 3), |f| {
         f.row.scheduled_for = Some(Instant::Infinity)
     });
+
     let counts = Counts {
         waiting: Some(5),
         blockers: 2,
@@ -412,6 +418,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
         oldest_follower_at: Some(ago(6)),
         ahead: Some(1),
     };
+
     let lane = lane(
         Outbox,
         vec![next.clone(), row(Outbox, 6), row(Outbox, 9), head.clone()],
@@ -426,6 +433,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
         "{:?}",
         lane.notes
     );
+
     let remedies: Vec<_> = lane
         .remedies
         .iter()
@@ -481,6 +489,7 @@ fn other_blockers_are_a_lower_bound_for_uncounted_followers() {
         "{}",
         lane.verdict
     );
+
     let promote = lane
         .remedies
         .iter()
@@ -503,6 +512,7 @@ fn remedies_are_whole_commands() {
         f.row.attempts = 10;
     });
     let id = head.row.message_id;
+
     let facts = LaneFacts {
         lane: Lane {
             table: Outbox,
@@ -540,6 +550,7 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
             f.row.instance_id = Some(OWN);
             f.row.lease_expiry = expiry;
         });
+
         lane(
             Outbox,
             vec![head],
@@ -549,6 +560,7 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
             },
         )
     };
+
     for (schedule, expiry) in [
         (Some(Instant::Infinity), Some(ahead(1))),
         (Some(ahead(9)), Some(ahead(1))),
@@ -562,6 +574,7 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
         {
             assert!(command.contains(" --steal"), "{command}");
         }
+
         let release = lane
             .remedies
             .iter()
@@ -573,6 +586,7 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
             "{release:?}"
         );
     }
+
     let expired = lane_with(Some(Instant::Infinity), Some(ago(1)));
     assert!(expired.remedies.iter().all(|remedy| {
         remedy
@@ -596,6 +610,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
             ..Counts::default()
         },
     );
+
     let park = lane
         .remedies
         .iter()
@@ -619,6 +634,7 @@ fn a_row_that_no_claim_finishes_is_only_promoted_or_parked() {
         },
     );
     assert_eq!(lane.standing, Standing::Stalled);
+
     let with_command: Vec<_> = lane
         .remedies
         .iter()
@@ -682,6 +698,7 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
             },
             asked: None,
         };
+
         let lane = diagnose(
             facts,
             &Circumstances {
@@ -690,12 +707,14 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
             },
             None,
         );
+
         let wait = lane
             .remedies
             .iter()
             .find(|remedy| remedy.name == "wait")
             .unwrap()
             .clone();
+
         (
             lane.notes.join("; ").contains("dead-letter"),
             wait.claimable,
@@ -709,6 +728,7 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
         "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 \
          messages behind it can run"
     );
+
     let (noted, claimable, effect) = advice_for(Promotion::Impossible);
     assert_eq!((noted, claimable), (false, Some(10)));
     assert!(effect.starts_with("it runs in 4m"), "{effect}");
@@ -722,6 +742,7 @@ fn a_lease_or_lock_without_end_never_runs_out() {
             f.row.lease_expiry = Some(Instant::Infinity);
         })
     };
+
     let locked = with(row(Perspective, 5), |f| {
         f.cursor = Some(Cursor {
             lock_instance_id: Some(OTHER),
@@ -729,6 +750,7 @@ fn a_lease_or_lock_without_end_never_runs_out() {
             ..Cursor::default()
         });
     });
+
     for (facts, stalls) in [(leased(OWN), false), (leased(GONE), true), (locked, false)] {
         let lane = lane(Perspective, vec![facts], Counts::default());
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
@@ -738,6 +760,7 @@ fn a_lease_or_lock_without_end_never_runs_out() {
             text.contains("never expires") && !text.contains("expires never"),
             "{text}"
         );
+
         let (_, cause) = lane.subject.unwrap();
         assert_eq!(cause.stalls(), stalls, "{text}");
     }
@@ -751,6 +774,7 @@ fn a_held_cursor_says_by_whom_and_what_for() {
             .why
             .unwrap()
     };
+
     let held = Cursor {
         lock_instance_id: Some(OTHER),
         lock_expiry: Some(ahead(1)),
@@ -762,6 +786,7 @@ fn a_held_cursor_says_by_whom_and_what_for() {
         why(held.clone()),
         format!("{OTHER} holds its lock for rewind; a rewind was requested")
     );
+
     let asked = Cursor {
         rewinding: true,
         rewind_flagged_at: Some(ago(5)),
@@ -782,6 +807,7 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
                 ..Occurrence::default()
             });
         });
+
         lane(
             Outbox,
             vec![facts],
@@ -845,6 +871,7 @@ fn owned(around: &Circumstances, change: impl FnOnce(&mut RowFacts)) -> Diagnose
         waiting: Some(3),
         ..Counts::default()
     };
+
     diagnose(
         LaneFacts {
             lane,
@@ -868,11 +895,13 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             liveness_window_seconds: window,
             ..last_heard_of(GONE, heartbeat)
         };
+
         Circumstances {
             instances: vec![instance(OWN, true), gone],
             ..around()
         }
     };
+
     // After 5 silent minutes an instance always counts as stopped, and maintenance runs within
     // another 10.
     for (heartbeat, window, freed) in [
@@ -907,6 +936,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             freed.is_some()
         );
     }
+
     let lane = owned(&at(ago(1), 30), |_| {});
     assert_eq!(
         lane.why.unwrap(),
@@ -916,6 +946,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
         )
     );
     assert_eq!(lane.remedies[0].claimable, Some(3));
+
     // Removing the instance frees its leases.
     let lane = owned(&at(ago(6), 30), |f| {
         f.row.instance_id = Some(GONE);
@@ -950,6 +981,7 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
         f.row.lease_expiry = Some(ahead(1));
         f.row.attempts = 1;
     };
+
     for lane in [owned(&nobody, |_| {}), owned(&nobody, leased)] {
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!(
@@ -963,8 +995,10 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
             lane.remedies
         );
     }
+
     assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
     assert!(nobody.stopped().is_empty());
+
     let suspect = owned(&nobody, |f| {
         leased(f);
         f.row.attempts = 5;
@@ -981,11 +1015,13 @@ fn a_row_that_waits_to_be_grouped_blocks_where_the_era_says_so() {
         f.row.coalesce_group = Some("daily".to_owned());
         f.row.scheduled_for = Some(ahead(4));
     });
+
     for grouped_rows_block in [true, false] {
         let around = Circumstances {
             grouped_rows_block,
             ..around()
         };
+
         let facts = LaneFacts {
             lane: Lane {
                 table: Outbox,
@@ -1005,6 +1041,7 @@ fn a_row_that_waits_to_be_grouped_blocks_where_the_era_says_so() {
             "{}",
             lane.verdict
         );
+
         // The schedule belongs to the group, so the row needs no parking and resumes by itself.
         let parks = lane
             .remedies
@@ -1028,6 +1065,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         f.row.attempts = 7;
         f.held_until = Some(ahead(30));
     });
+
     let lane = lane(
         Outbox,
         vec![row(Outbox, 9), held, row(Outbox, 5), row(Outbox, 4)],
@@ -1044,6 +1082,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         lane.subject.as_ref().unwrap().1.name(),
         "awaits-commit-sequence"
     );
+
     // The message is healthy and needs no remedy.
     assert_eq!(offered(&lane), ["wait"]);
     assert!(
@@ -1053,6 +1092,7 @@ fn an_event_without_a_commit_sequence_delays_its_followers() {
         "{:?}",
         lane.remedies
     );
+
     let young = with(row(Outbox, 0), |f| f.held_until = Some(ahead(30)));
     assert_eq!(
         name(&young, &around()),
@@ -1072,6 +1112,7 @@ fn the_partition_map_overrides_other_ownership() {
             });
         });
         let cause = cause(&facts, &around());
+
         (cause.name(), cause.stalls())
     };
     assert_eq!(named(Some(OWN), None), ("unclaimed", false));
@@ -1081,12 +1122,14 @@ fn the_partition_map_overrides_other_ownership() {
     );
     assert_eq!(named(Some(GONE), None), ("partition-without-owner", true));
     assert_eq!(named(None, None), ("partition-without-owner", true));
+
     let owned = |instance_id, overdue| Partitions {
         instance_id,
         count: 3,
         first: 7,
         overdue,
     };
+
     let hindrances = |partitions| {
         Circumstances {
             partitions,
@@ -1120,6 +1163,7 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
         lane.advise(verdict);
         lane.remedies[0].name
     };
+
     for (schedule, verdict, expected) in [
         (ahead(4), Some(Verdict::Retry), "wait"),
         (ahead(4), Some(Verdict::Quarantine), "promote"),
@@ -1144,6 +1188,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     let first = head.row.message_id;
     let asked = row(Outbox, 5);
     let id = asked.row.message_id;
+
     let answer_for = |asked_for| {
         let facts = LaneFacts {
             lane: Lane {
@@ -1158,6 +1203,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
             },
             asked: Some(asked_for),
         };
+
         diagnose(facts, &around(), None).asked
     };
     assert_eq!(
@@ -1185,6 +1231,7 @@ fn no_retry_is_promised_after_the_last_attempt() {
         },
         asked: None,
     };
+
     let lane = diagnose(
         facts,
         &Circumstances {
@@ -1199,6 +1246,7 @@ fn no_retry_is_promised_after_the_last_attempt() {
         lane.verdict
     );
     assert!(!lane.verdict.contains("is ready"), "{}", lane.verdict);
+
     let retry = lane
         .remedies
         .iter()

@@ -60,11 +60,13 @@ impl<'a> Case<'a> {
             .zip(&*messages)
             .find_map(|((kind, _), message)| status::status(*kind, message));
         let mut exceptions = Vec::new();
+
         for kind in chain.into_iter().filter_map(|(kind, _)| kind) {
             if !exceptions.contains(&kind) {
                 exceptions.push(kind);
             }
         }
+
         Self {
             message_type: None,
             reason: None,

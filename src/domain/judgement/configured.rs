@@ -100,6 +100,7 @@ impl FromStr for Pattern {
                 "a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes"
             ));
         }
+
         let compiled = regex_lite::RegexBuilder::new(text)
             .size_limit(MAX_COMPILED_BYTES)
             .build();
@@ -135,6 +136,7 @@ impl Rule {
                 Verdict::Retry => limit_retry(case, limits, why),
                 verdict => (verdict, why),
             };
+
             Judgement {
                 verdict,
                 rule: self.name.clone(),
@@ -142,6 +144,7 @@ impl Rule {
                 attempts_used_up: case.used_up(limits),
             }
         });
+
         let about = different.map_or_else(String::new, |what| format!("different {what}"));
         TriedRule {
             rule: self.name.clone(),
@@ -196,6 +199,7 @@ impl Rule {
                     .is_some_and(|signature| self.signatures.contains(&signature))
             }),
         ];
+
         conditions
             .into_iter()
             .find(|(_, absent, holds)| !absent && !holds)

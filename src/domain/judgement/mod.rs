@@ -145,6 +145,7 @@ impl Judge {
                 |one: &&Override| message_type.is_some_and(|name| one.message_type.matches(name));
             self.overrides.iter().filter(matches)
         };
+
         Limits {
             attempts: matching()
                 .find_map(|one| one.attempts)
@@ -193,6 +194,7 @@ impl Judge {
         if more <= 0 {
             return None;
         }
+
         let often = Case {
             before: case.before + more,
             ..case.clone()

@@ -26,6 +26,7 @@ impl Judge {
                 }),
             )
         };
+
         Prospects {
             signature: case.signature,
             verdict: verdict(case),

@@ -95,6 +95,7 @@ impl BuiltIn {
             why,
             attempts_used_up: case.used_up(limits),
         });
+
         TriedRule {
             rule,
             configured: false,
@@ -208,6 +209,7 @@ fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
             .or_else(|| case.says(wording::TOO_LARGE))
             .map(str::to_owned)
     })?;
+
     Some((
         Verdict::Quarantine,
         format!("{what}: a retry would read the same message"),
@@ -229,6 +231,7 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
                    permission or rule changes";
         return Some((Verdict::Page, format!("{reason}: {why}")));
     }
+
     let status = case
         .status
         .filter(|status| matches!(status, 401 | 403 | 407));
@@ -238,6 +241,7 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
             .or_else(|| sqlstate(case, &MISSING_STATES))
     };
     let why = why.or_else(|| from_error_text().map(str::to_owned))?;
+
     Some((
         Verdict::Page,
         format!("{why}: retrying won't help until someone fixes the cause"),
@@ -306,6 +310,7 @@ fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
         .seen()
         .filter(|_| !matches!(case.status, Some(404 | 409 | 410)))?;
     let often = seen >= i64::from(limits.same_error);
+
     often.then(|| {
         (
             Verdict::Quarantine,
@@ -332,6 +337,7 @@ fn no_outcome(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
         (_, true) => "it was claimed repeatedly without reporting a failure",
         _ => return None,
     };
+
     Some((Verdict::Probe, why.to_owned()))
 }
 
@@ -352,6 +358,7 @@ pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verd
             format!("{why}, but it is an at-most-once message"),
         );
     }
+
     let late = |deadline: Instant| deadline <= case.now;
     if case.deadline.is_some_and(late) {
         return (
@@ -359,6 +366,7 @@ pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verd
             format!("{why}, and the deadline has passed"),
         );
     }
+
     (
         Verdict::Retry,
         if case.used_up(limits) {
@@ -377,6 +385,7 @@ fn transient_evidence(case: &Case<'_>) -> Option<String> {
         Some(_) => return None,
         None => {}
     }
+
     let thrown = case
         .threw(&TRANSIENT)
         .or_else(|| sqlstate(case, &TRANSIENT_STATES));
@@ -385,6 +394,7 @@ fn transient_evidence(case: &Case<'_>) -> Option<String> {
             .filter(|reason| TRANSIENT_REASONS.contains(reason))
             .map(|reason| reason.to_string())
     };
+
     thrown
         .or_else(|| case.says(wording::PASSING))
         .map(str::to_owned)
@@ -398,6 +408,7 @@ fn sqlstate<'c>(case: &Case<'c>, states: &[&str]) -> Option<&'c str> {
         .filter(|_| case.threw(&["PostgresException"]).is_some())?;
     let at = error.rfind("PostgresException")?;
     let (_, message) = error[at..].split_once(": ")?;
+
     message
         .get(..5)
         .filter(|state| states.iter().any(|one| state.starts_with(one)))

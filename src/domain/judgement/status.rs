@@ -90,6 +90,7 @@ pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
             .parse()
             .ok()
             .filter(|status| (400..600).contains(status) && standing)?;
+
         // A decimal point or a separator makes it a part of another number.
         let part = |byte: Option<&u8>, next: Option<&u8>| {
             matches!(byte, Some(b'.' | b',')) && next.is_some_and(u8::is_ascii_digit)
@@ -99,15 +100,18 @@ pub(super) fn status(kind: Option<&str>, lower: &str) -> Option<u16> {
         if part(bytes.get(at + 3), bytes.get(at + 4)) || part(before, farther) {
             return None;
         }
+
         let before = &lower[..at];
         let after = &lower[at + 3..];
         (introduced(lower, at) || followed(after) || placed_by_dotnet(kind, before, status, after))
             .then_some(status)
     };
+
     let of_http = bytes
         .iter()
         .enumerate()
         .filter(|(_, byte)| matches!(byte, b'4' | b'5'));
+
     of_http
         .map(|(at, _)| at)
         .find_map(number)
@@ -119,12 +123,14 @@ fn introduced(lower: &str, at: usize) -> bool {
         .find(|from| lower.is_char_boundary(*from))
         .unwrap_or(at);
     let before = lower[from..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
+
     // Allow a verb in between, as in `status code is 503`.
     let before = before
         .strip_suffix(" is")
         .or_else(|| before.strip_suffix(" was"))
         .unwrap_or(before)
         .trim_end();
+
     INTRODUCTIONS.iter().any(|words| {
         before.strip_suffix(words).is_some_and(|rest| {
             !rest.ends_with(|c: char| c.is_ascii_alphanumeric() && *words == "http")
@@ -139,6 +145,7 @@ fn placed_by_dotnet(kind: Option<&str>, before: &str, status: u16, after: &str) 
     if RESOURCE_KEYS.iter().any(|key| before.ends_with(key)) {
         return true;
     }
+
     // This leaves out port 443, and FTP's 4xx replies, which are transient and also come as a
     // `WebException`.
     let is_http = matches!(status, 400..=418 | 422..=424 | 428 | 429 | 431 | 500..=511);

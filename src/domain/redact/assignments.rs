@@ -33,6 +33,7 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
     if !sensitive {
         return None;
     }
+
     let value = match separator {
         '>' => 0..rest.find(&format!("</{key}>"))?,
         _ if in_url => {
@@ -42,6 +43,7 @@ pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<
         }
         _ => quoted(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
     };
+
     let start = text.len() - rest.len();
     Some(start + value.start..start + value.end)
 }
@@ -57,6 +59,7 @@ fn split_key(text: &str) -> (&str, &str) {
         .take(MAX_KEY)
         .take_while(|(_, c)| is_part(*c))
         .last();
+
     text.split_at(start.map_or(text.len(), |(at, _)| at))
 }
 
@@ -85,6 +88,7 @@ fn quoted(text: &str) -> Option<Range<usize>> {
             None => at += c.len_utf8(),
         }
     }
+
     Some(quote.len()..at)
 }
 

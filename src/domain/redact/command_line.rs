@@ -19,6 +19,7 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
             result.push(option_value(redactor, option, argument));
             continue;
         }
+
         let Some((name, value)) = argument.split_once('=') else {
             if takes_secret(redactor, argument) {
                 value_of = Some(argument);
@@ -26,6 +27,7 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
             result.push(redact_words(argument));
             continue;
         };
+
         if takes_secret(redactor, name) {
             result.push(format!("{name}={}", option_value(redactor, name, value)));
         } else if !name.contains("://") && redactor.is_sensitive(name) {
@@ -41,6 +43,7 @@ pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
             result.push(redact_words(argument));
         }
     }
+
     result
 }
 
@@ -56,6 +59,7 @@ pub fn redact_url(url: &str) -> String {
     {
         return redact_address(url);
     }
+
     let has_secret = Redactor::default().rules.occur_in(url) || url.contains('@');
     if has_secret {
         REDACTED.to_owned()
@@ -69,6 +73,7 @@ fn redact_address(url: &str) -> String {
     let Some((scheme, rest)) = url.split_once("://") else {
         return url.to_owned();
     };
+
     let (user, rest) = match end_of_user(rest) {
         None => (String::new(), rest),
         Some(end) => match rest[..end].split_once(':') {
@@ -79,6 +84,7 @@ fn redact_address(url: &str) -> String {
     let Some((place, query)) = rest.split_once('?') else {
         return format!("{scheme}://{user}{rest}");
     };
+
     let query: Vec<String> = query
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
@@ -89,6 +95,7 @@ fn redact_address(url: &str) -> String {
             _ => parameter.to_owned(),
         })
         .collect();
+
     format!("{scheme}://{user}{place}?{}", query.join("&"))
 }
 
@@ -100,6 +107,7 @@ pub(super) fn end_of_user(rest: &str) -> Option<usize> {
         // A later `@` means that the password contains an unencoded slash or question mark.
         return Some(last);
     }
+
     let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
     let parameters_hold_it = query
         .split('&')
@@ -109,6 +117,7 @@ pub(super) fn end_of_user(rest: &str) -> Option<usize> {
                 .split_once('=')
                 .is_some_and(|(key, _)| PARAMETERS_WITH_AT.contains(&key))
         });
+
     let has_port = authority
         .rsplit_once(':')
         .is_none_or(|(_, port)| port.parse::<u16>().is_ok());
@@ -133,6 +142,7 @@ fn redact_words(text: &str) -> String {
     if !text.contains("://") {
         return text.to_owned();
     }
+
     text.split_inclusive(char::is_whitespace)
         .map(|word| {
             if word.contains("://") {
@@ -209,6 +219,7 @@ mod tests {
                 .map(|word| (*word).to_owned())
                 .collect::<Vec<_>>()
         };
+
         for (given, expected) in [
             (
                 &[

@@ -48,6 +48,7 @@ pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
     if before.ends_with(|c: char| c.is_ascii_alphanumeric()) {
         return None;
     }
+
     let whole = || {
         token(rest)
             .or_else(|| private_key(rest))
@@ -55,6 +56,7 @@ pub(super) fn secret(text: &str, at: usize) -> Option<Range<usize>> {
             .or_else(|| card(rest))
     };
     let found = credential(rest).or_else(|| whole().map(|length| 0..length))?;
+
     Some(at + found.start..at + found.end)
 }
 
@@ -84,10 +86,12 @@ fn email(text: &str, at: usize) -> Option<Range<usize>> {
         .take_while(in_name)
         .map(char::len_utf8)
         .sum();
+
     let domain = run(&text[at + 1..], MAX_EMAIL_PART, |c| {
         c.is_alphanumeric() || ".-".contains(c)
     });
     let domain = domain.trim_end_matches(['.', '-']);
+
     // `package@1.2.3` is a version.
     let (_, top_level) = domain.rsplit_once('.')?;
     (name > 0 && top_level.starts_with(char::is_alphabetic))
@@ -105,6 +109,7 @@ fn credential(text: &str) -> Option<Range<usize>> {
     let value = token_run(&text[start..]);
     let is_word =
         value.len() < MIN_TOKEN && value.bytes().skip(1).all(|byte| byte.is_ascii_lowercase());
+
     (value.len() >= MIN_CREDENTIAL && !is_word).then(|| start..start + value.len())
 }
 
@@ -118,6 +123,7 @@ fn token(text: &str) -> Option<usize> {
 /// A private key in PEM format, which may have been cut off.
 fn private_key(text: &str) -> Option<usize> {
     const END_OF_LABEL: &str = "PRIVATE KEY-----";
+
     let label = run(text.strip_prefix("-----BEGIN ")?, 40, |c| c != '-');
     let last = || {
         text.match_indices(END_OF_LABEL)
@@ -132,6 +138,7 @@ fn iban(text: &str) -> Option<usize> {
     let [a, b, c, d, ..] = text.as_bytes() else {
         return None;
     };
+
     if !(a.is_ascii_alphabetic()
         && b.is_ascii_alphabetic()
         && c.is_ascii_digit()
@@ -139,6 +146,7 @@ fn iban(text: &str) -> Option<usize> {
     {
         return None;
     }
+
     // One hexadecimal id in 97 would pass the check. They are in lower case, which IBANs rarely
     // are.
     let may_be_id = a.is_ascii_lowercase() && a.is_ascii_hexdigit() && b.is_ascii_hexdigit();
@@ -151,8 +159,10 @@ fn iban(text: &str) -> Option<usize> {
         let remainder = values.fold(0, |sum, value| {
             (sum * if value < 10 { 10 } else { 100 } + value) % 97
         });
+
         iban.len() >= 15 && remainder == 1 && !is_id
     };
+
     longest_grouped(text, 34, is_iban)
 }
 
@@ -163,6 +173,7 @@ fn card(text: &str) -> Option<usize> {
     if !text.starts_with(['2', '3', '4', '5', '6']) {
         return None;
     }
+
     let is_card = |number: &str| {
         let weighted = |(place, c): (usize, char)| {
             let value = c.to_digit(10)? * if place % 2 == 1 { 2 } else { 1 };
@@ -171,6 +182,7 @@ fn card(text: &str) -> Option<usize> {
         let sum: Option<u32> = number.chars().rev().enumerate().map(weighted).sum();
         matches!(number.len(), 13..=16 | 19) && sum.is_some_and(|sum| sum % 10 == 0)
     };
+
     longest_grouped(text, 19, is_card)
 }
 
@@ -188,6 +200,7 @@ fn longest_grouped(text: &str, limit: usize, valid: impl Fn(&str) -> bool) -> Op
         if group.is_empty() || joined.len() + group.len() > limit || (at > 0 && group.len() > 6) {
             return longest;
         }
+
         joined.push_str(group);
         at += group.len();
         if valid(&joined) {

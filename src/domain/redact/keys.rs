@@ -87,9 +87,11 @@ pub(super) fn words(key: &str) -> Vec<String> {
         }
         previous = c;
     }
+
     if !word.is_empty() {
         words.push(word);
     }
+
     words
 }
 

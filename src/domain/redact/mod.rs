@@ -108,6 +108,7 @@ impl Redactor {
                         .any(|name| key.eq_ignore_ascii_case(name))
                         && value.as_str().is_some_and(|name| self.is_sensitive(name))
                 });
+
                 object
                     .iter_mut()
                     .map(|(key, value)| {
@@ -115,10 +116,12 @@ impl Redactor {
                             && ["value", "values"]
                                 .iter()
                                 .any(|name| key.eq_ignore_ascii_case(name));
+
                         // A boolean such as `hasAddress` is not personal data.
                         let personal = !value.is_boolean()
                             && personal::matches(key, place.of_person)
                             || personal::is_about_person(key, false) && holds_name(value);
+
                         if pair_value || personal || self.rules.matches(key) {
                             redact_value(value)
                         } else {
@@ -143,6 +146,7 @@ impl Redactor {
         if !text.trim_start().starts_with(['{', '[', '"']) {
             return self.redact_string(text);
         }
+
         match serde_json::from_str::<Value>(text) {
             Ok(mut inner) if place.embedded < MAX_EMBEDDED => {
                 let count = self.redact_at(
@@ -248,8 +252,10 @@ mod tests {
             redacted(body),
             json!({"body": r#"{"user":{"email":"[redacted]"},"n":12345678901234567890123456789012345678901}"#})
         );
+
         let twice = json!(json!({"inner": json!({"token": "x"}).to_string()}).to_string());
         assert!(!redacted(twice).to_string().contains('x'));
+
         let untouched = json!(r#"{ "a" : 1.0 }"#);
         assert_eq!(redacted(untouched.clone()), untouched);
     }
@@ -258,11 +264,14 @@ mod tests {
     fn unparsable_json_with_a_sensitive_key_is_redacted_whole() {
         assert_eq!(redacted(json!(r#"{"password":"hunter2""#)), json!(REDACTED));
         assert_eq!(redacted(json!(r#"{"order":"#)), json!(r#"{"order":"#));
+
         let mut deep = json!({"password": "hunter2"}).to_string();
         for _ in 0..12 {
             deep = Value::String(deep).to_string();
         }
+
         assert!(!redacted(json!(deep)).to_string().contains("hunter2"));
+
         let nested = format!(
             "{}{{\"password\":\"hunter2\"}}{}",
             "[".repeat(300),
@@ -299,6 +308,7 @@ mod tests {
                 "deliveryAddress": REDACTED,
             })
         );
+
         // Truncated, so it cannot be parsed.
         assert_eq!(
             redacted(json!(r#"{"customer":{"name":"Maria"#)),

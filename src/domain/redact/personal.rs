@@ -100,10 +100,12 @@ pub(super) fn matches(key: &str, of_person: bool) -> bool {
             .flat_map(|word| split_compound(singular(word)))
             .map(str::to_owned),
     );
+
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let Some(last) = parts.last().filter(|last| !HARMLESS.contains(last)) else {
         return false;
     };
+
     LAST.contains(last)
         || parts
             .windows(2)
@@ -267,9 +269,11 @@ mod tests {
         ] {
             assert!(is_about_person(key, false), "{key}");
         }
+
         for key in ["customerOrder", "product", "details", "tenant"] {
             assert!(!is_about_person(key, false), "{key}");
         }
+
         assert!(is_about_person("profile", true) && !is_about_person("company", true));
         assert!(matches("name", true) && matches("displayName", true));
         assert!(!matches("tierName", true) && !matches("id", true) && !matches("status", true));

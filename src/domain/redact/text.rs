@@ -77,6 +77,7 @@ mod tests {
                 "A.OuterException: token=⟦abc⟧ ---> A.InnerException: late",
             ],
         );
+
         assert_redacts(
             &Redactor::new(["tax-id"]),
             &["no payer with TaxId=⟦12/345⟧; giving up"],

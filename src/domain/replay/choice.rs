@@ -83,9 +83,11 @@ pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     {
         return None;
     }
+
     if unrecovered(rival) {
         return (!other.is_out_of_play()).then_some(Rivalry::Unrecovered);
     }
+
     let since = rival.chronological_key() > letter.chronological_key()
         || rival
             .recovered_at
@@ -126,6 +128,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
                     .filter(|candidate| keep(candidate))
                     .max_by_key(|found| found.letter.chronological_key())
             };
+
             let ours = |candidate: &Candidate| candidate.owner != Owner::Foreign;
             let open: Vec<&Candidate> = of_message
                 .iter()
@@ -139,11 +142,13 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
             if tables.len() > 1 {
                 ambiguous = open.iter().map(|found| found.letter.clone()).collect();
             }
+
             newest(&|candidate| unrecovered(&candidate.letter) && ours(candidate))
                 .or_else(|| newest(&|candidate| unrecovered(&candidate.letter)))
                 .or_else(|| newest(&|_| true))?
         }
     };
+
     Some(choice_with_rivals(chosen, candidates, ambiguous))
 }
 
@@ -160,6 +165,7 @@ fn choice_with_rivals(
             && other.owner != Owner::Foreign
             && replay_table(&other.letter) == replay_table(letter)
     });
+
     let recovered_since = candidates
         .iter()
         .map(|other| (other, other.letter.chronological_key()))
@@ -170,6 +176,7 @@ fn choice_with_rivals(
                 && replay_table(&other.letter) == replay_table(letter)
                 && *at > chosen.letter.chronological_key()
         });
+
     let recovered_since = recovered_since
         .max_by_key(|(_, at)| *at)
         .map(|(other, _)| other.letter.dead_letter_id);
@@ -188,6 +195,7 @@ fn choice_with_rivals(
             others.push(rival.clone());
         }
     }
+
     Choice {
         chosen: chosen.clone(),
         ambiguous,

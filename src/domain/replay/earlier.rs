@@ -105,8 +105,10 @@ impl DeadLetterQueues {
                     .places
                     .insert(letter.dead_letter_id, (sorted.queues.len(), index));
             }
+
             sorted.queues.push(letters);
         }
+
         sorted
     }
 
@@ -145,6 +147,7 @@ impl DeadLetterQueues {
             Some(Requeue::AtNextScan) => requeue != Requeue::Now && nearest.died_before(letter),
             Some(Requeue::AtRandom) => false,
         };
+
         if !returns_first {
             let replay = command!("replay --stream {}", letter.queue.stream_id);
             let is_staggered = requeue == Requeue::AtRandom && nearest.died_before(letter);
@@ -155,6 +158,7 @@ impl DeadLetterQueues {
             };
             let advice =
                 format!("the service can't be relied on to requeue that one first; {remedy}");
+
             return Some(objection(nearest, &advice));
         }
 

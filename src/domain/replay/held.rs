@@ -37,12 +37,14 @@ pub fn held(notes: &str) -> Option<Holder> {
             || "it is held by an operator".to_owned(),
             |note| format!("it is held by an operator: {note}"),
         );
+
         return Some(Holder {
             sentence,
             promoted: false,
             imported: note.is_some_and(|note| note.contains(": import: ")),
         });
     };
+
     let (mark, what) = kept(last)?;
     let (since, who, why) = decision(last)?;
     Some(Holder {
@@ -89,6 +91,7 @@ mod tests {
             held("finance looks at it"),
             holder("it is held by an operator: finance looks at it", false)
         );
+
         let moved = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
         assert_eq!(
             held("2026-12-03T08:00:00Z bob: promote: never run this"),

@@ -46,15 +46,18 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
     if let Some(purge) = facts.evidence.stream.purge {
         return vec![rerun::purged(purge)];
     }
+
     let mut found = identity(facts);
     found.extend(state(facts, rules));
     if unrecovered(&facts.choice.chosen.letter) {
         found.extend(rerun::objections(&facts.evidence, Route::Replay));
     }
+
     found.extend(destination(facts, restoration, rules));
     if rules.follows_message && unrecovered(&facts.choice.chosen.letter) && was_requeued(facts) {
         found.push(has_run(facts.table));
     }
+
     found.extend(owner(facts, rules));
     found.extend(guarantees(facts, restoration, rules));
     found.extend(rerun::out_of_order(
@@ -62,6 +65,7 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
         &facts.ran.1,
         Route::Replay,
     ));
+
     found
 }
 
@@ -76,6 +80,7 @@ fn identity(facts: &Facts) -> Vec<Objection> {
             format!("{other} was also selected and is the same message"),
         ));
     }
+
     if let Some(newer) = choice.newer
         && unrecovered(letter)
     {
@@ -83,6 +88,7 @@ fn identity(facts: &Facts) -> Vec<Objection> {
             format!("the message failed again later; replay its newer dead letter, {newer}");
         found.push(Objection::new("newer-incarnation", message));
     }
+
     if !choice.others.is_empty() && unrecovered(letter) {
         let others: Vec<String> = choice
             .others
@@ -94,12 +100,14 @@ fn identity(facts: &Facts) -> Vec<Objection> {
              {}",
             others.join(", ")
         );
+
         found.push(Objection::unless(
             "--supersede-older",
             "older-incarnations",
             message,
         ));
     }
+
     found
 }
 
@@ -128,17 +136,20 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         } else {
             format!("the message is no longer in the {where_to}, so it was processed or deleted")
         };
+
         return vec![Objection::new(
             "recovered",
             format!("it was recovered {when}; {became}"),
         )];
     }
+
     if let Some(newer) = recovered_instead(facts, rules) {
         return vec![Objection::new(
             "recovered",
             format!("the message was recovered from a newer dead letter, {newer}"),
         )];
     }
+
     if rules.skip_held
         && let Some(keeper) = facts
             .details
@@ -152,6 +163,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
             keeper.sentence.clone(),
         )];
     }
+
     match (letter.recovery_status, letter.disposition) {
         (RecoveryStatus::GIVEN_UP, _) => {
             vec![Objection::unless(
@@ -243,6 +255,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         );
         return vec![Objection::new("unknown-table", message)];
     };
+
     let mut found = Vec::new();
     if details.refused_row_remains && unrecovered(letter) {
         found.push(rerun::refused_row_remains());
@@ -250,6 +263,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         let message = format!("the message is already in the {table} and would run twice");
         found.push(Objection::new("already-back", message));
     }
+
     let reason = letter.failure_reason;
     if rules.follows_message
         && table == WorkTable::Inbox
@@ -266,6 +280,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
                 "start an instance, or replay it",
             ),
         };
+
         let message = format!(
             "can't tell whether the message is an event, and {why}; {remedy} when the inbox \
              contains another message of this type"
@@ -276,12 +291,14 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
             "its event is not in the event store, and this version of the service would not add it";
         found.push(Objection::new("never-stored", message));
     }
+
     if let Some(column) = &details.too_long {
         found.push(Objection::new(
             "too-long",
             format!("its {column} is too long for the {table}"),
         ));
     }
+
     if table == WorkTable::Perspective {
         if facts.stream_id.is_none() {
             found.push(Objection::new(
@@ -289,10 +306,12 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
                 "it has no stream, and a projection needs one",
             ));
         }
+
         if let Some(holder) = details.unique_holder {
             let message = format!("its projection already has this event as work row {holder}");
             found.push(Objection::new("unique-conflict", message));
         }
+
         match details.event_id {
             None => found.push(Objection::new("event-missing", "it has no event id")),
             Some(event) if details.event.is_none() => {
@@ -310,6 +329,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
             "its body (event_data) is missing, and there is no other copy",
         ));
     }
+
     found
 }
 
@@ -355,6 +375,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
             message,
         ));
     }
+
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
         && unrecovered(letter)
@@ -367,6 +388,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
         );
         found.push(Objection::unless(AGAIN, "ran-since", message));
     }
+
     if facts.deaths >= rules.max_incarnations {
         let generation = &facts.choice.chosen.letter.generation;
         let message = format!(
@@ -376,6 +398,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
         );
         found.push(Objection::unless(AGAIN, "died-again", message));
     }
+
     for name in restoration.truly_lost() {
         let (code, message) = match name {
             "scope" => (
@@ -396,8 +419,10 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
                 "one of its original column values can't be restored",
             ),
         };
+
         found.push(Objection::unless("--allow-lossy", code, message));
     }
+
     found
 }
 
@@ -407,6 +432,7 @@ pub fn overtaken(place: Place) -> Option<Objection> {
         "newer messages are waiting, and it would be placed {}",
         place.phrase()
     );
+
     match place {
         Place::Tail(_, Tail::NoGap) => Some(Objection::unless(
             ALLOW_OUT_OF_ORDER,
@@ -436,6 +462,7 @@ fn former_delay(details: &Details, rules: Rules) -> Option<String> {
         Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
         _ => return None,
     };
+
     Some(format!(
         "{what} before it failed; after a replay it can run immediately"
     ))
@@ -455,10 +482,12 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         } else {
             "a command"
         };
+
         sentences.push(format!(
             "assuming that it is {kind}, like other messages of its type"
         ));
     }
+
     if !facts.choice.given_up.is_empty() {
         let others: Vec<String> = facts
             .choice
@@ -466,16 +495,19 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
             .iter()
             .map(|letter| named(letter))
             .collect();
+
         sentences.push(format!(
             "the message's other dead letters are closed and will stay closed: {}",
             others.join(", ")
         ));
     }
+
     if let Place::Tail(..) | Place::Among(_) = facts.place
         && facts.table == Some(WorkTable::Outbox)
     {
         sentences.push(format!("it will be placed {}", facts.place.phrase()));
     }
+
     sentences.extend(former_delay(details, rules));
     if facts.table == Some(WorkTable::Outbox)
         && facts.choice.chosen.letter.source_id.get_version_num() != 7
@@ -485,6 +517,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
             "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
         ));
     }
+
     match facts.table {
         Some(WorkTable::Inbox)
             if facts.stream_id.is_none()
@@ -507,6 +540,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
                 }
                 Cursor::Before | Cursor::Missing => {}
             }
+
             if details.event.is_some_and(|event| !event.stamped) {
                 sentences.push(
                     "the projection can't apply its event until the event is stamped".to_owned(),
@@ -515,10 +549,12 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         }
         _ => {}
     }
+
     if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
         sentences
             .push("its dead letter has no body, so the body comes from the event store".to_owned());
     }
+
     if let Some(count) = details
         .observations
         .filter(|&count| count >= MANY_OBSERVATIONS)
@@ -529,6 +565,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
              `--reset-observations` resets the count"
         ));
     }
+
     if !facts.choice.chosen.copies.is_empty() {
         sentences.push(format!(
             "an unrecovered copy of this dead letter exists in {}, so a service that reads it may \
@@ -536,6 +573,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
             facts.choice.chosen.copies.join(", ")
         ));
     }
+
     if rules.follows_message
         && details.saved_is_event == Some(true)
         && details.event.is_none()
@@ -545,9 +583,11 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
             "the service will add its event to the event store, which can't be undone".to_owned(),
         );
     }
+
     if restoration.inferred.contains(&"flags") && !is_kind_assumed {
         sentences
             .push("assuming that it has the same flags as other events of its type".to_owned());
     }
+
     sentences
 }

@@ -142,6 +142,7 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
             "processed rows are deleted, and its event is not in the event store",
         ),
     };
+
     (ran, evidence.to_owned())
 }
 

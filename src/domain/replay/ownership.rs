@@ -51,6 +51,7 @@ impl Evidence {
             Some(promoted) => return (Owner::Foreign, format!("promoted in service '{promoted}'")),
             None => {}
         }
+
         match &self.mover_in {
             _ if self.mover_here => {
                 return (
@@ -66,6 +67,7 @@ impl Evidence {
             }
             None => {}
         }
+
         let here = self.traces_here.join(", ");
         let there = self.traces_in.join(", ");
         match (self.traces_here.is_empty(), self.traces_in.is_empty()) {
@@ -115,6 +117,7 @@ mod tests {
             }),
             Owner::Own
         );
+
         let foreign = Evidence {
             mover_in: Some("billing".to_owned()),
             traces_here: vec!["deduplication row"],
@@ -137,6 +140,7 @@ mod tests {
             }),
             Owner::Unknown
         );
+
         let there = Evidence {
             traces_in: vec!["billing".to_owned()],
             ..Evidence::default()

@@ -135,12 +135,14 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
             followers,
             ties_by_id: waiting.ties_by_id,
         };
+
         let ordered = uuid_v7_millis(item.message_id).is_some() && !waiting.unordered;
         let wanted = item.original.map_or(now, |original| original.min(now));
         let Some(last) = waiting.last.max(peer) else {
             places.push((Place::Alone(wanted), None));
             continue;
         };
+
         let tail = now.max(next(last));
         let taken = places.iter().filter_map(|(_, position)| *position).max();
         let position = position(waiting, taken);
@@ -149,6 +151,7 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
             (saved.position.is_some() || !has_positions) && !saved.overtakes(waiting)
         };
         let saved = item.saved.filter(is_usable);
+
         places.push(match (saved, gap.nearest(wanted), position) {
             _ if at_tail => (Place::Tail(tail, Tail::Asked), None),
             (Some(saved), ..) => (
@@ -170,11 +173,13 @@ fn position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tai
     let Some(next) = waiting.position_after else {
         return Ok(None);
     };
+
     let own = next.saturating_sub(1).saturating_sub(waiting.dead_after);
     let position = waiting
         .position_before
         .max(taken)
         .map_or(own, |before| own.max(before.saturating_add(1)));
+
     if position < next {
         Ok(Some(position))
     } else {
@@ -213,6 +218,7 @@ impl Gap {
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
             return None;
         }
+
         let first = self.after.map_or(Instant::NegInfinity, next);
         let last = self
             .before
@@ -223,6 +229,7 @@ impl Gap {
             let before = self.before.unwrap_or(Instant::Infinity);
             return (after <= before).then(|| Place::Between(wanted.clamp(after, before)));
         }
+
         match self.after.zip(self.before) {
             _ if first <= last => Some(Place::Between(wanted.clamp(first, last))),
             // Rows stored by one call share a time, and this message was one of them.
@@ -276,6 +283,7 @@ mod tests {
                 .map(|(_, time)| *time)
                 .collect()
         };
+
         Neighbours {
             latest_before: times(&|id| id < message).into_iter().max(),
             earliest_after: times(&|id| id > message).into_iter().min(),
@@ -322,11 +330,13 @@ mod tests {
             one(id(5), Some(10), &tight),
             Place::Tail(at(1_000_000), Tail::NoGap)
         );
+
         let crossed = [(id(1), at(2_000_000)), (id(9), at(11))];
         assert_eq!(
             one(id(5), Some(10), &crossed),
             Place::Tail(at(2_000_001), Tail::NoGap)
         );
+
         let random = Uuid::from_u128(0x1234_5678_1234_4321_8123_1234_5678_9abc);
         assert_eq!(
             one(random, Some(5), &[(id(1), at(10))]),
@@ -358,6 +368,7 @@ mod tests {
     fn a_message_joins_neighbours_that_share_a_time() {
         let batch = [(id(1), at(10)), (id(9), at(10))];
         assert_eq!(one(id(5), Some(10), &batch), Place::Among(at(10)));
+
         let by_id = Neighbours {
             ties_by_id: true,
             ..neighbours(id(5), &batch)
@@ -393,8 +404,10 @@ mod tests {
                     },
                 })
                 .collect();
+
             place(&items, at(1_000_000), false)
         };
+
         let between = (Place::Between(at(50)), Some(6));
         assert_eq!(placed(Some(3), Some(7), &[5]), [between]);
         assert_eq!(
@@ -402,6 +415,7 @@ mod tests {
             [(Place::Between(at(50)), Some(5)), between]
         );
         assert_eq!(placed(None, None, &[5]), [(Place::Between(at(50)), None)]);
+
         let tail = (Place::Tail(at(1_000_000), Tail::NoGap), None);
         assert_eq!(
             placed(Some(6), Some(7), &[5]),
@@ -418,6 +432,7 @@ mod tests {
                 position,
             })
         };
+
         let placed = |saved, neighbours| {
             place(
                 &[Unplaced {
@@ -430,9 +445,11 @@ mod tests {
                 false,
             )[0]
         };
+
         let waiting = neighbours(id(5), &[(id(1), at(10)), (id(9), at(90))]);
         assert_eq!(placed(row(5, None), waiting), (Place::Between(at(5)), None));
         assert_eq!(placed(row(10, None), waiting), (Place::Among(at(10)), None));
+
         let numbered = Neighbours {
             position_before: Some(3),
             position_after: Some(7),
@@ -442,11 +459,13 @@ mod tests {
             placed(row(5, Some(2)), numbered),
             (Place::Between(at(5)), Some(2))
         );
+
         // Its predecessor has been requeued with a new position since.
         assert_eq!(
             placed(row(50, Some(2)), numbered),
             (Place::Between(at(89)), Some(6))
         );
+
         // Recorded before the schema stored positions.
         assert_eq!(placed(row(5, None), numbered).1, Some(6));
     }

@@ -48,12 +48,14 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
             lost,
         };
     }
+
     let saved = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
     let saved_or_in_hops = saved || details.has_hops;
     if has_column("priority") && !saved_or_in_hops {
         lost.push("priority");
     }
+
     if facts.table == Some(WorkTable::Perspective) {
         lost.extend(["status", "created_at"]);
         return Restoration {
@@ -62,6 +64,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
             lost,
         };
     }
+
     let event = details.event;
     if event.is_none() && !saved_or_in_hops {
         lost.push("scope");
@@ -76,6 +79,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     };
     let will_be_stored =
         is_unstored && is_event == Some(true) && facts.stream_id.is_some() && has_column("flags");
+
     if will_be_stored && facts.habits.flags.is_some() {
         inferred.push("flags");
     } else if !saved && !event.is_some_and(|event| event.flags) {
@@ -84,6 +88,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
             lost.push(EVENT_FLAGS);
         }
     }
+
     if is_unstored {
         match is_event {
             Some(_) => inferred.push("is_event"),
@@ -95,6 +100,7 @@ pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restorat
     if facts.table == Some(WorkTable::Outbox) {
         lost.push("created_at");
     }
+
     Restoration {
         source: if event.is_some() && !saved {
             "event-store"

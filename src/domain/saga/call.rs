@@ -62,6 +62,7 @@ pub fn arguments(
     if saga_id.starts_with('-') && command.iter().any(|argument| argument.starts_with(SAGA_ID)) {
         return Err(InvalidArgument::Option);
     }
+
     Ok(command
         .iter()
         .map(|argument| fill(argument, &[&[(SAGA_ID, saga_id)], places].concat()))
@@ -74,6 +75,7 @@ fn fill(argument: &str, places: &[(&str, &str)]) -> String {
     let Some(((place, value), others)) = places.split_first() else {
         return argument.to_owned();
     };
+
     argument
         .split(place)
         .map(|piece| fill(piece, others))
@@ -133,14 +135,17 @@ impl Answer {
         let Ok(value) = serde_json::from_str::<Value>(text) else {
             return unknown("its output is not JSON");
         };
+
         let flag = |name: &str| match value.get(name) {
             None | Some(Value::Null) => Some(None),
             Some(Value::Bool(flag)) => Some(Some(*flag)),
             Some(_) => None,
         };
+
         if value.get("durable").is_none() {
             return unknown("its output has no `durable` field");
         }
+
         match (flag("durable"), flag("unique")) {
             (Some(durable), Some(unique)) => (Self::of(durable, unique), Some(value)),
             _ => unknown("`durable` and `unique` must be true, false or null"),

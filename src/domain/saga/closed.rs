@@ -44,6 +44,7 @@ impl MessageSaga {
                 message,
             ))
         };
+
         let unknown = |why: &str| {
             let message = format!("can't tell whether its saga ({saga}) is closed: {why}");
             Some(Objection::unless(
@@ -52,6 +53,7 @@ impl MessageSaga {
                 message,
             ))
         };
+
         match &self.standing {
             Ok(Standing::Running) => None,
             Ok(Standing::Compensating) => closed("is being compensated"),
@@ -85,8 +87,10 @@ mod tests {
                     .iter()
                     .all(|objection| objection.flag == Some(INCLUDE_CLOSED_SAGAS))
             );
+
             objection.map(|objection| objection.code)
         };
+
         for standing in Standing::ALL {
             let expected = match standing {
                 Standing::Running => None,
@@ -95,6 +99,7 @@ mod tests {
             };
             assert_eq!(code(Ok(standing)), expected, "{standing}");
         }
+
         assert_eq!(code(Err("no".to_owned())), Some("saga-unknown"));
     }
 }

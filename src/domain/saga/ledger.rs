@@ -101,10 +101,12 @@ impl Ledger {
         let is_word = !key.contains(|c: char| c.is_ascii_digit());
         self.entries += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
+
         let booked = self.booked.entry(normalized_key(key)).or_default();
         if (is_total || is_word) && parse_uuid(key).is_err() {
             booked.sum_in.get_or_insert(line);
         }
+
         booked.captures += u64::from(amount.is_positive());
         let sum = booked
             .sums
@@ -120,6 +122,7 @@ impl Ledger {
             self.uncompared += 1;
             return None;
         }
+
         let booked = match self.booked.remove(&key) {
             Some(booked) => {
                 self.taken.insert(key);
@@ -127,8 +130,10 @@ impl Ledger {
             }
             None => ReportEntry::default(),
         };
+
         let standing = definition.standing(saga);
         let nothing = Amount::ZERO;
+
         // A saga that is still running, or whose outcome is unknown, may or may not have captured
         // the money.
         let expected: Vec<Amount> = match (standing, saga.amount) {
@@ -141,6 +146,7 @@ impl Ledger {
                 return None;
             }
         };
+
         let agrees = |expected: &Amount| {
             let own = |(currency, sum): (&Option<String>, &Option<Amount>)| {
                 let wanted = if currency_differs(currency, saga) {
@@ -150,6 +156,7 @@ impl Ledger {
                 };
                 sum.is_some_and(|sum| sum.is_as_much_as(wanted))
             };
+
             let there = booked
                 .sums
                 .keys()
@@ -159,6 +166,7 @@ impl Ledger {
         if expected.iter().any(agrees) {
             return None;
         }
+
         let changed_at = saga.updated_at.max(saga.started_at);
         let difference = match changed_at {
             None if booked.sums.is_empty() => {
@@ -170,6 +178,7 @@ impl Ledger {
             _ if booked.captures > 1 && booked.exceeds(saga) => Difference::Double,
             _ => Difference::AmountDiffers,
         };
+
         let expected = money(expected[0], saga.currency.as_deref());
         Some(SagaDifference {
             difference,
@@ -191,9 +200,11 @@ impl Ledger {
                 key: key.clone(),
             });
         }
+
         if self.taken.is_empty() {
             return Err(UnusableReport::Strange);
         }
+
         Ok(self.booked.into_iter().map(|(key, booked)| {
             let expected = "no saga".to_owned();
             (
@@ -222,6 +233,7 @@ impl ReportEntry {
                 own = own.zip(*sum).and_then(|(own, sum)| own.checked_add(sum));
             }
         }
+
         own.is_none_or(|own| own.exceeds(amount) || has_other && own.is_as_much_as(amount))
     }
 
@@ -289,6 +301,7 @@ mod tests {
                 Some(*currency).filter(|text| !text.is_empty()),
             );
         }
+
         let found = ledger
             .compare(&checkout(), saga)
             .map(|found| found.difference);
@@ -299,6 +312,7 @@ mod tests {
     #[test]
     fn each_difference_has_its_name() {
         use Difference::{AmountDiffers, Double, Missing};
+
         let done = saga("COMPLETED", "12.50");
         for (booked, expected) in [
             (&[("12.5", "EUR")][..], None),
@@ -358,6 +372,7 @@ mod tests {
         };
         assert_eq!(difference(&young, &[]), Some(Difference::NotYetReported));
         assert_eq!(difference(&young, &[("5", "EUR")]), None);
+
         let untimed = Saga {
             updated_at: None,
             ..young
@@ -414,6 +429,7 @@ mod tests {
                 })
             );
         }
+
         let mut ledger = Ledger::new("captures.csv", AS_OF);
         ledger.add(2, "8", "5".parse().unwrap(), None);
         ledger.compare(&checkout(), &saga("COMPLETED", "5"));

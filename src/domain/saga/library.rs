@@ -55,6 +55,7 @@ pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
         Some(since) if !is_watched(saga) => ("no watchdog is monitoring it", Some(since)),
         _ => return,
     };
+
     judgement.reasons.insert(
         0,
         Reason {
@@ -109,6 +110,7 @@ impl Progress {
                 .and_then(|text| text.parse().ok())
                 .unwrap_or_default()
         };
+
         Self {
             total: count("total_items"),
             done: count("done_items"),
@@ -129,6 +131,7 @@ impl Progress {
             running,
             ..
         } = *self;
+
         let duration = now
             .zip(self.running_since)
             .map(|(now, since)| for_so_long(now, since))
@@ -142,11 +145,13 @@ impl Progress {
                 "not started".to_owned(),
             ),
         ];
+
         let others: String = others
             .iter()
             .filter(|(count, _)| *count > 0)
             .map(|(count, what)| format!(", {count} {what}"))
             .collect();
+
         if total > 0 {
             format!("{done} of {total} done{others}")
         } else {

@@ -85,6 +85,7 @@ impl FromStr for Messages {
         if text == "stream" {
             return Ok(Self::Stream);
         }
+
         let wanted = "expected `stream` or a metadata path such as `metadata.sagaId`";
         let clause: WhereClause = format!("{text}=").parse().map_err(|_| wanted.to_owned())?;
         match clause.path.split_first() {
@@ -158,6 +159,7 @@ impl Definition {
         if is_in(&self.compensation_failed) {
             return Standing::CompensationFailed;
         }
+
         let listed = (state.is_some() && !self.terminal.is_empty()).then(|| is_in(&self.terminal));
         match saga.terminal.or(listed) {
             Some(true) if is_in(&self.succeeded) => Standing::Succeeded,
@@ -263,10 +265,12 @@ mod tests {
     #[test]
     fn messages_are_matched_by_stream_or_metadata_path() {
         assert_eq!("stream".parse(), Ok(Messages::Stream));
+
         let path =
             |keys: &[&str]| Messages::Metadata(keys.iter().map(|&key| key.to_owned()).collect());
         assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));
         assert_eq!("metadata.\"saga.id\"".parse(), Ok(path(&["saga.id"])));
+
         for wrong in [
             "",
             "metadata",

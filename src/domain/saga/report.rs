@@ -70,6 +70,7 @@ impl Tally {
                     }
                     None => money.unknown += 1,
                 }
+
                 if let Some(judgement) = definition.judge(saga, now) {
                     self.late += i64::from(judgement.late());
                     self.late_unknown +=
@@ -120,6 +121,7 @@ impl Period {
     /// The start of the period that contains `time`, or `None` for an infinity.
     pub fn of(self, time: Instant) -> Option<Instant> {
         const HOUR: i64 = 3_600_000_000;
+
         // 1970-01-01 was a Thursday.
         let (length, offset) = match self {
             Self::Hour => (HOUR, 0),
@@ -127,6 +129,7 @@ impl Period {
             Self::Week => (7 * 24 * HOUR, 3 * 24 * HOUR),
         };
         let micros = time.unix_micros()?.checked_add(offset)?;
+
         Some(Instant::from_unix_micros(
             micros - micros.rem_euclid(length) - offset,
         ))
@@ -167,6 +170,7 @@ mod tests {
             (all.percentile(50), all.percentile(95)),
             (minutes(10), minutes(19))
         );
+
         let mut one = tally(&ended[..1]);
         assert_eq!(
             (one.percentile(50), one.percentile(95)),
@@ -185,6 +189,7 @@ mod tests {
         ];
         assert_eq!(tally(&sagas).success(), Some((2, 3)));
         assert_eq!(tally(&sagas[3..]).success(), None);
+
         let without_state = Saga {
             state: None,
             terminal: Some(true),

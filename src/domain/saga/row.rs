@@ -55,6 +55,7 @@ impl Saga {
         if saga_id.is_empty() {
             odd.push("saga_id is missing".to_owned());
         }
+
         let mut saga = Self::named(saga_id);
         let mut text = |name: &str| {
             row.remove(name)
@@ -65,6 +66,7 @@ impl Saga {
         saga.version = text("version");
         saga.progress = text("progress");
         saga.currency = text("currency").map(|currency| currency.trim().to_owned());
+
         let mut keep = |name: &str, wrong: String| odd.push(format!("{name} {wrong}"));
         let mut time = |name: &str| {
             parse_time(&text(name)?)
@@ -79,12 +81,14 @@ impl Saga {
                 .map_err(|wrong| keep("terminal", wrong))
                 .ok()
         });
+
         saga.amount = text("amount").and_then(|value| {
             value
                 .parse()
                 .map_err(|wrong| keep("amount", format!("'{value}' is {wrong}")))
                 .ok()
         });
+
         saga.more = row;
         saga.odd = odd;
         Some(saga)
@@ -161,6 +165,7 @@ mod tests {
             (Some(Instant::Infinity), None, None)
         );
         assert_eq!(saga.more, row(&[("tenant", "acme")]));
+
         let problems = saga.odd.join("; ");
         for part in [
             "started_at '2026-11-30T12:00:00' has no UTC offset",
@@ -168,6 +173,7 @@ mod tests {
         ] {
             assert!(problems.contains(part), "{problems}");
         }
+
         assert!(
             problems.contains("terminal 'maybe'")
                 && problems.contains("amount '1e3' is not a decimal"),

@@ -33,6 +33,7 @@ impl Step {
                 value.and_then(|value| parse_flag(&value).map_err(|wrong| note("done", wrong)).ok())
             }
         };
+
         let at = row.remove("at").flatten();
         let at = at.and_then(|at| parse_time(&at).map_err(|wrong| note("at", wrong)).ok());
         Some(Self {
@@ -64,6 +65,7 @@ impl Completion {
                 names.push(&step.name);
             }
         }
+
         let mut completion = Self::default();
         for name in names {
             let last = steps.iter().rev().find(|step| step.name == *name);
@@ -74,6 +76,7 @@ impl Completion {
             };
             place.push(name.clone());
         }
+
         completion
     }
 
@@ -94,6 +97,7 @@ impl Completion {
         } else {
             format!("; unknown: {}", self.unknown.join(", "))
         };
+
         Some(format!("{done}{without}{unknown}"))
     }
 }
@@ -123,6 +127,7 @@ mod tests {
         let expected = ["RESERVED", "PAID", "SHIPPED"];
         let summary = sentence(&expected, &[step("RESERVED", Some("true"))]);
         assert_eq!(summary.as_deref(), Some("RESERVED, missing PAID, SHIPPED"));
+
         let summary = sentence(
             &expected,
             &[step("SHIPPED", Some("true")), step("PAID", None)],

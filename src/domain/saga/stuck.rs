@@ -67,10 +67,12 @@ impl Definition {
         if standing.terminal() != Some(false) {
             return None;
         }
+
         let mut judgement = Judgement::default();
         self.judge_age(saga, now, &mut judgement);
         self.judge_progress(saga, now, &mut judgement);
         self.judge_state(saga, standing, &mut judgement);
+
         if self.is_of_library() {
             super::library::judge(saga, now, &mut judgement);
         }
@@ -90,6 +92,7 @@ impl Definition {
                 let moves =
                     moves.is_some_and(|(limit, moved_at)| moved_at.saturating_add(limit) >= now);
                 judgement.slow = end < now && moves;
+
                 (end < now && !moves).then(|| Reason {
                     test: Test::Age,
                     why: format!("past the SLA of {}{}", coarse(sla), for_so_long(now, end)),
@@ -101,6 +104,7 @@ impl Definition {
                 None
             }
         };
+
         judgement.reasons.extend(why);
     }
 
@@ -109,6 +113,7 @@ impl Definition {
             judgement.unknown.push(Test::Progress);
             return;
         };
+
         let end = moved_at.saturating_add(limit);
         judgement.reasons.extend((end < now).then(|| Reason {
             test: Test::Progress,
@@ -125,6 +130,7 @@ impl Definition {
             judgement.unknown.push(Test::State);
             return;
         };
+
         let why = if standing == Standing::CompensationFailed {
             format!("its compensation failed ({state}) and must be finished manually")
         } else if self.dead_end.contains(state) {
@@ -132,6 +138,7 @@ impl Definition {
         } else {
             return;
         };
+
         judgement.reasons.push(Reason {
             test: Test::State,
             why,
@@ -202,6 +209,7 @@ mod tests {
             (judgement.reasons.len(), judgement.slow, judgement.late()),
             (0, true, false)
         );
+
         // A time in `progress` overrides `updated_at`.
         let still = Saga {
             progress: ago(20).map(Instant::rfc3339),
@@ -218,6 +226,7 @@ mod tests {
         };
         assert_eq!(tests(&late), ["age"]);
         assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
+
         let patient = Saga {
             deadline: Some(Instant::Infinity),
             ..saga("PAID", ago(300), ago(1))
@@ -232,12 +241,14 @@ mod tests {
             unknown(&saga("PAID", None, None)),
             [Test::Age, Test::Progress]
         );
+
         let bare = Saga {
             terminal: Some(false),
             ..Saga::named("1")
         };
         assert_eq!(unknown(&bare), [Test::Age, Test::Progress, Test::State]);
         assert_eq!(checkout().judge(&Saga::named("1"), NOW), None);
+
         let without_limits = Definition {
             sla: None,
             no_progress: None,

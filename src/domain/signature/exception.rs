@@ -30,6 +30,7 @@ impl<'a> Exception<'a> {
         let text = without_number(&text[start..]).trim_start();
         let message_end = end_of_message(text);
         let (kind, message) = split_kind(&text[..message_end]);
+
         Self {
             kind,
             message: message.trim(),
@@ -45,6 +46,7 @@ impl<'a> Exception<'a> {
             .filter(|name| !FOREIGN.iter().any(|foreign| name.starts_with(foreign)))
             .take(limit)
             .collect();
+
         if own.is_empty() {
             all().take(limit).collect()
         } else {
@@ -58,10 +60,12 @@ fn innermost_start(text: &str) -> Option<usize> {
     if !text.contains(ARROW) {
         return None;
     }
+
     let end = text
         .find(END_OF_INNER)
         .or_else(|| find_line(text, localized::ends_inner_exception));
     let innermost = end.map_or(text, |end| &text[..end]);
+
     innermost
         .rmatch_indices(ARROW)
         .map(|(at, _)| after_arrow(innermost, at))
@@ -89,6 +93,7 @@ pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
         .map(|at| {
             let text = without_number(&text[at..]).trim_start();
             let message_end = end_of_message(text);
+
             // In single-line text, an arrow starts the next exception.
             let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
             let (kind, message) = split_kind(&text[..message_end]);
@@ -136,6 +141,7 @@ fn end_of_message(text: &str) -> usize {
             || localized::method(line).is_some()
             || localized::ends_inner_exception(line)
     };
+
     find_line(text, ends_message).unwrap_or(text.len())
 }
 
@@ -167,6 +173,7 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     if !is_type {
         return (None, text);
     }
+
     if let Some((code, after)) = rest
         .strip_prefix(" (")
         .and_then(|rest| split_near(rest, ")"))
@@ -176,6 +183,7 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     {
         rest = after;
     }
+
     match rest.strip_prefix(':') {
         Some(message) => (Some(name), message),
         None if rest.trim_start().is_empty() || rest.starts_with(['\n', '\r']) => {
@@ -194,6 +202,7 @@ fn method(line: &str) -> Option<String> {
     let Some(call) = trimmed.strip_prefix("at ") else {
         return localized::method(line).map(demangled);
     };
+
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
     let file = name
         .match_indices(' ')
@@ -214,6 +223,7 @@ fn demangled(name: &str) -> String {
     if !name.contains('<') {
         return name.to_owned();
     }
+
     let mut result = String::with_capacity(name.len());
     let name = name.strip_suffix(".MoveNext").unwrap_or(name);
     for part in name.split('.') {
@@ -223,11 +233,13 @@ fn demangled(name: &str) -> String {
             Some((method, _)) => method,
             None => part,
         };
+
         if !result.is_empty() {
             result.push('.');
         }
         result.push_str(part);
     }
+
     result
 }
 
@@ -265,6 +277,7 @@ mod tests {
             assert_eq!((exception.kind, exception.message), (None, text));
             assert!(exception.frames(3).is_empty());
         }
+
         assert_eq!(Exception::parse("").message, "");
     }
 
@@ -278,6 +291,7 @@ mod tests {
             Exception::parse("TimeoutException\r\n   at A.B()").kind,
             Some("TimeoutException")
         );
+
         let exception =
             Exception::parse("System.Net.Sockets.SocketException (111): Connection refused");
         assert_eq!(
@@ -298,6 +312,7 @@ mod tests {
             Exception::parse(aggregate).kind,
             Some("Shop.StockException")
         );
+
         let one_line = "Shop.OuterException: outer ---> Shop.InnerException: inner";
         assert_eq!(Exception::parse(one_line).message, "inner");
     }

@@ -24,6 +24,7 @@ pub(super) fn method(line: &str) -> Option<&str> {
     if !AT.contains(&word) {
         return None;
     }
+
     let name = &call[..call.find(['(', '['])?];
     // Italian `in` is also an English word, so it takes a qualified name to tell a frame from a
     // sentence.
@@ -36,6 +37,7 @@ pub(super) fn ends_inner_exception(line: &str) -> bool {
     let Some(line) = line.strip_prefix(INDENT) else {
         return false;
     };
+
     // Only French and Italian write it in ASCII.
     let translated =
         || !line.is_ascii() || line.starts_with("--- Fin de") || line.starts_with("--- Fine de");
@@ -49,11 +51,13 @@ pub(super) fn label_length(text: &str) -> usize {
     let Some(label) = close.and_then(|(at, _)| text[..at].strip_prefix('(')) else {
         return 0;
     };
+
     let translated =
         !label.is_ascii() || ["nterne", "nterna"].iter().any(|stem| label.contains(stem));
     if !translated || label.contains("nternal") || !label.contains(|c: char| c.is_ascii_digit()) {
         return 0;
     }
+
     text.len()
         - text[label.len() + "()".len()..]
             .trim_start_matches(' ')

@@ -44,13 +44,16 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
     if headline.is_empty() && frames.is_empty() {
         return None;
     }
+
     let mut hash = Sha256::new();
     hash.update([VERSION]);
     hash.update(headline);
+
     for frame in frames {
         hash.update("\n");
         hash.update(frame);
     }
+
     let first: [u8; 8] = std::array::from_fn({
         let digest = hash.finalize();
         move |index| digest[index]
@@ -105,6 +108,7 @@ fn last_error(text: &str) -> &str {
         .filter_map(|separator| text.rfind(separator).map(|at| at + separator.len()))
         .max();
     let rest = last.map_or(text, |at| &text[at..]);
+
     // If the row had no error, nothing follows the separator, and only the worker's own text is
     // left.
     if rest.trim().is_empty() { text } else { rest }
@@ -115,6 +119,7 @@ fn beginning(text: &str) -> &str {
     if text.len() <= 2 * WINDOW {
         return text;
     }
+
     let end = (0..=WINDOW)
         .rev()
         .find(|at| text.is_char_boundary(*at))
@@ -127,6 +132,7 @@ fn window(text: &str) -> std::borrow::Cow<'_, str> {
     if text.len() <= 2 * WINDOW {
         return text.into();
     }
+
     let boundary = |from: usize| {
         (from..text.len())
             .find(|at| text.is_char_boundary(*at))
@@ -134,6 +140,7 @@ fn window(text: &str) -> std::borrow::Cow<'_, str> {
     };
     let head = &text[..boundary(WINDOW)];
     let tail = &text[boundary(text.len() - WINDOW)..];
+
     // Drop the tail's first line, which is incomplete.
     let tail = tail.split_once('\n').map_or("", |(_, lines)| lines);
     format!("{head}\n{tail}").into()

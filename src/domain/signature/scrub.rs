@@ -31,6 +31,7 @@ const QUOTES: [(char, &[char]); 11] = [
 pub(super) fn scrub(message: &str) -> String {
     let chars: Vec<char> = message.chars().take(LOOKED_AT).collect();
     let mut result = String::new();
+
     // Remember unclosed quotes, because searching again from a later position would fail too.
     let mut unclosed = String::new();
     let mut at = 0;
@@ -53,6 +54,7 @@ pub(super) fn scrub(message: &str) -> String {
             at = end;
         }
     }
+
     let end = result
         .char_indices()
         .nth(KEPT)
@@ -73,6 +75,7 @@ fn end_of_quoted(
     if (follows_word(chars, at) && !is_bracket) || is_arrow || unclosed.contains(open) {
         return None;
     }
+
     // An English message may have East Asian letters inside its quotes, but hardly before them.
     let unspaced = scrubbed.is_empty() || scrubbed.contains(is_east_asian);
     let continues_word = |c: char| c.is_alphanumeric() && !(unspaced && is_east_asian(c));
@@ -89,6 +92,7 @@ fn end_of_quoted(
     if end.is_none() {
         unclosed.push(open);
     }
+
     end.map(|end| end + 1)
 }
 
@@ -121,6 +125,7 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
         if c.is_whitespace() || c.is_control() {
             break;
         }
+
         address = address || chars[end..].starts_with(&[':', '/', '/']);
         let neighbours = |test: fn(&char) -> bool| {
             end > start && test(&chars[end - 1]) && chars.get(end + 1).is_some_and(test)
@@ -135,8 +140,10 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
         if !joins {
             break;
         }
+
         end += 1;
     }
+
     end.max(start + 1)
 }
 
@@ -144,6 +151,7 @@ fn scrub_word(word: &[char], result: &mut String) {
     if word.iter().all(char::is_ascii_alphabetic) {
         return result.extend(word);
     }
+
     let core_length = word.len()
         - word
             .iter()
@@ -151,10 +159,12 @@ fn scrub_word(word: &[char], result: &mut String) {
             .take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ','))
             .count();
     let (core, punctuation) = word.split_at(core_length);
+
     match placeholder(core) {
         Some(placeholder) => result.push_str(placeholder),
         None => scrub_runs(core, result),
     }
+
     result.extend(punctuation);
 }
 
@@ -165,12 +175,14 @@ fn placeholder(word: &[char]) -> Option<&'static str> {
     if text.contains("://") {
         return Some("<url>");
     }
+
     if text
         .split_once('@')
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
     {
         return Some("<email>");
     }
+
     let drive = matches!(word, [letter, ':', '/' | '\\', ..] if letter.is_ascii_alphabetic());
     if drive
         || (text.len() > 1 && text.starts_with('/'))
@@ -182,6 +194,7 @@ fn placeholder(word: &[char]) -> Option<&'static str> {
     {
         return Some("<path>");
     }
+
     is_address(&text, count(':')).then_some("<address>")
 }
 
@@ -201,6 +214,7 @@ fn is_address(text: &str, colons: usize) -> bool {
         }
         _ => text,
     };
+
     let ipv4 = host.split('.').count() == 4
         && host
             .split('.')
@@ -209,6 +223,7 @@ fn is_address(text: &str, colons: usize) -> bool {
         && text.bytes().all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'))
         // Without `::` or a letter, this is a time of day.
         && (text.contains("::") || text.contains(|c: char| c.is_ascii_alphabetic()));
+
     ipv4 || ipv6
 }
 
@@ -218,6 +233,7 @@ fn scrub_runs(word: &[char], result: &mut String) {
     if matches!(word, ['-' | '+', digit, ..] if digit.is_ascii_digit()) {
         at = 1;
     }
+
     while at < word.len() {
         let c = word[at];
         if !c.is_ascii_alphanumeric() {
@@ -225,17 +241,20 @@ fn scrub_runs(word: &[char], result: &mut String) {
             at += 1;
             continue;
         }
+
         if is_uuid(&word[at..]) {
             result.push_str("<id>");
             at += 36;
             continue;
         }
+
         let length = word[at..]
             .iter()
             .take_while(|c| c.is_ascii_alphanumeric())
             .count();
         let run = &word[at..at + length];
         at += length;
+
         let digits = run.iter().filter(|c| c.is_ascii_digit()).count();
         let hexadecimal = run.iter().all(char::is_ascii_hexdigit) && digits > 0;
         if digits == length

@@ -35,6 +35,7 @@ impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
         if self.bytes > BUDGET {
             *self = Self::default();
         }
+
         *self
             .values
             .entry((shape(error), context))
@@ -55,6 +56,7 @@ fn shape(text: &str) -> String {
         if may_be_frame || shape.len() + line.len() > BLANKED {
             break;
         }
+
         for word in line.split_inclusive(' ') {
             let may_be_sqlstate = shape.ends_with(": ") && shape.contains("PostgresException");
             if may_be_sqlstate {
@@ -64,6 +66,7 @@ fn shape(text: &str) -> String {
             }
         }
     }
+
     shape.push_str(&text[shape.len()..]);
     shape
 }
@@ -74,6 +77,7 @@ fn push_blanked(word: &str, shape: &mut String) {
     let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
         return shape.push_str(word);
     };
+
     let after_key = word[..last_digit]
         .rsplit_once('=')
         .map_or(word, |(key, _)| &word[key.len() + 1..]);
@@ -81,6 +85,7 @@ fn push_blanked(word: &str, shape: &mut String) {
     let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
     let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
     shape.push_str(&word[..word.len() - rest.len()]);
+
     if !may_be_status && value.bytes().all(|byte| byte.is_ascii_digit()) {
         shape.push_str(&"0".repeat(value.len()));
     } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
@@ -88,6 +93,7 @@ fn push_blanked(word: &str, shape: &mut String) {
     } else {
         shape.push_str(value);
     }
+
     shape.push_str(&rest[value.len()..]);
 }
 
@@ -153,6 +159,7 @@ mod tests {
             "[0-9]{15,33}",
             any::<u128>().prop_map(|id| uuid::Uuid::from_u128(id).to_string()),
         ];
+
         let fragment = prop::sample::select(FRAGMENTS.split('|').collect::<Vec<_>>());
         let part = (fragment, "[ ('=]?", number, "[ ).,:']? ?", 0..3);
         let joined = part.prop_map(|(fragment, before, number, after, form)| match form {
@@ -160,6 +167,7 @@ mod tests {
             1 => format!("{fragment}{number}{after}"),
             _ => format!("{fragment}{before}{number}{after}"),
         });
+
         prop::collection::vec(joined, 1..7).prop_map(|parts| parts.concat())
     }
 

@@ -24,6 +24,7 @@ fn of(text: &str) -> String {
 #[test]
 fn pinned_values_of_version_1() {
     assert_eq!(VERSION, 1);
+
     for (text, expected) in [
         (TRACE, "c193c66497bd5535"),
         ("boom", "a1664e7602f91954"),
@@ -97,6 +98,7 @@ fn type_message_and_place_do_matter() {
     ] {
         assert_ne!(of(&other), of(TRACE));
     }
+
     // Framework frames do not affect the signature.
     assert_eq!(
         of(&TRACE.replace(
@@ -139,6 +141,7 @@ fn texts_of_megabytes_take_linear_time() {
             start.elapsed()
         );
     }
+
     let long = format!("{TRACE}\n{}", "   at System.Noise.Frame()\n".repeat(80_000));
     assert_eq!(of(&long), of(TRACE));
 }
@@ -152,6 +155,7 @@ fn signatures_are_read_back() {
         serde_json::to_string(&value).unwrap(),
         format!("\"{value}\"")
     );
+
     for text in [
         "",
         "12",

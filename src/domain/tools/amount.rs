@@ -47,6 +47,7 @@ impl Amount {
             }
             amount
         };
+
         plain(self) == plain(other)
     }
 
@@ -80,10 +81,12 @@ impl FromStr for Amount {
         if !(all_digits(whole) && all_digits(part)) || whole.len() + part.len() == 0 {
             return Err(InvalidAmount::NotDecimal);
         }
+
         let digits: i128 = format!("{whole}{part}")
             .parse()
             .map_err(|_| InvalidAmount::TooLong)?;
         let scale = u32::try_from(part.len()).map_err(|_| InvalidAmount::TooLong)?;
+
         Ok(Self {
             digits: if text.starts_with('-') {
                 -digits
@@ -129,6 +132,7 @@ mod tests {
         ] {
             assert_eq!(amount(text).to_string(), text);
         }
+
         assert_eq!(
             (amount("+.5").to_string(), amount("7.").to_string()),
             ("0.5".to_owned(), "7".to_owned())
@@ -146,6 +150,7 @@ mod tests {
                 "{text}"
             );
         }
+
         assert_eq!(
             "1".repeat(40).parse::<Amount>(),
             Err(InvalidAmount::TooLong)
@@ -166,6 +171,7 @@ mod tests {
                 "{one} {other}"
             );
         }
+
         assert!(
             amount("0.01").is_positive()
                 && !amount("0.00").is_positive()

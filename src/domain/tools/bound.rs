@@ -20,6 +20,7 @@ impl Bound {
             Ok(age) => TypedTime::Ago(age),
             Err(_) => text.parse::<TypedTime>()?.on(Day::Last),
         };
+
         // Any value for "now" is enough to check that this is a valid time.
         typed.at(Instant::from_unix_micros(0))?;
         Ok(Self {
@@ -56,6 +57,7 @@ impl Bound {
             .at
             .get()
             .filter(|_| matches!(self.typed, TypedTime::Local(..)))?;
+
         Some(format!(
             "`{}` is local time: {}",
             self.text,

@@ -115,9 +115,11 @@ mod tests {
                 !cursor.contains(|c: char| c.is_control() || " `$'\"[\\\u{202e}".contains(c)),
                 "{cursor}"
             );
+
             let read: Cursor = cursor.parse().unwrap();
             assert_eq!(read.decode::<Name>(), Ok((key, name.to_owned())));
         }
+
         assert_eq!(
             "a%zz~-5~s".parse::<Cursor>().unwrap().decode::<Name>(),
             Err(ForeignCursor)

@@ -36,14 +36,17 @@ fn render(duration: Duration, alone_from: u64) -> String {
         if first == 0 {
             continue;
         }
+
         if let Some((next, next_length)) = UNITS.get(index + 1) {
             let second = seconds % length / next_length;
             if second > 0 && first < alone_from {
                 return format!("{first}{unit} {second}{next}");
             }
         }
+
         return format!("{first}{unit}");
     }
+
     match duration.subsec_millis() {
         0 => "0s".to_owned(),
         millis => format!("{millis}ms"),

@@ -62,6 +62,7 @@ impl Glob {
         {
             return vec![self.clone()];
         }
+
         let beginnings: [&[Token]; 3] = [
             &[],
             &[Token::Many, Token::Literal('.')],
@@ -72,6 +73,7 @@ impl Glob {
             source: self.source.clone(),
             tokens: [before, &self.tokens, after].concat(),
         };
+
         beginnings
             .iter()
             .flat_map(|before| ends.map(|after| around(before, after)))
@@ -105,10 +107,12 @@ impl Glob {
                     let Some((after_many, from)) = retry else {
                         return false;
                     };
+
                     let mut longer = from.chars();
                     if longer.next().is_none() {
                         return false;
                     }
+
                     retry = Some((after_many, longer.as_str()));
                     (token, rest) = (after_many, longer.as_str());
                 }
@@ -127,6 +131,7 @@ impl FromStr for Glob {
         if source.len() > MAX_PATTERN_BYTES {
             return Err(InvalidGlob::TooLong);
         }
+
         let mut tokens = Vec::with_capacity(source.len());
         let mut chars = source.chars();
         while let Some(c) = chars.next() {
@@ -144,6 +149,7 @@ impl FromStr for Glob {
             };
             tokens.push(token);
         }
+
         Ok(Self {
             source: source.to_owned(),
             tokens,
@@ -202,6 +208,7 @@ mod tests {
                 .iter()
                 .any(|pattern| pattern.matches(name))
         };
+
         for name in [
             "OrderPlaced",
             "Shop.OrderPlaced",
@@ -210,6 +217,7 @@ mod tests {
         ] {
             assert!(finds("OrderPlaced", name), "{name}");
         }
+
         assert!(finds("Orders.OrderPlaced", "Shop.Orders.OrderPlaced"));
         assert!(!finds("Placed", "Shop.OrderPlaced") && !finds("Order?laced", "Shop.OrderPlaced"));
     }

@@ -26,16 +26,19 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     {
         text = rest;
     }
+
     if let Some(inner) = text
         .strip_prefix('{')
         .and_then(|text| text.strip_suffix('}'))
     {
         text = inner;
     }
+
     // Accept only the two plain forms here, so that prefix and braces cannot nest.
     if !matches!(text.len(), 32 | 36) {
         return Err(malformed());
     }
+
     Uuid::try_parse(text).map_err(|_| malformed())
 }
 
@@ -117,6 +120,7 @@ mod tests {
         ] {
             assert!(parse_uuid(text).is_err(), "{text}");
         }
+
         let error = parse_uuid("\u{1b}[2J\0").unwrap_err();
         assert_eq!(error.to_string(), "not an id: `\\u{1b}[2J\\0`");
     }
@@ -127,10 +131,13 @@ mod tests {
         for word in ["01980c7e", "01980C7E-3f5a", "456789ab", "8a2b-0123456789ab"] {
             assert!(ShortId::parse(word).unwrap().matches(id), "{word}");
         }
+
         assert!(!ShortId::parse("3f5a7c11").unwrap().matches(id));
+
         for word in ["56789ab", "-456789ab", "456789ag", ID] {
             assert_eq!(ShortId::parse(word), None, "{word}");
         }
+
         assert_eq!(
             ShortId::parse("0123456789").unwrap().patterns(),
             [

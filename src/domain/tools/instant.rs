@@ -69,6 +69,7 @@ impl Instant {
         let date =
             NaiveDate::from_ymd_opt(i32::try_from(year - cycles * CYCLE_YEARS).ok()?, month, day)?;
         let in_cycle = date.and_time(time).and_utc().timestamp_micros() - PG_EPOCH_UNIX_MICROS;
+
         cycles
             .checked_mul(CYCLE_MICROS)?
             .checked_add(in_cycle)
@@ -125,6 +126,7 @@ impl Instant {
                         format!("{} ago", coarse(ago))
                     };
                 }
+
                 match self.since(now) {
                     Some(ahead) if ahead.as_secs() > 0 => format!("in {}", coarse(ahead)),
                     _ => "now".to_owned(),
@@ -210,17 +212,20 @@ impl fmt::Display for Instant {
         let time = DateTime::UNIX_EPOCH
             + TimeDelta::microseconds(PG_EPOCH_UNIX_MICROS + micros.rem_euclid(CYCLE_MICROS));
         let year = i64::from(time.year()) + micros.div_euclid(CYCLE_MICROS) * CYCLE_YEARS;
+
         if (0..=9999).contains(&year) {
             write!(f, "{year:04}")?;
         } else {
             write!(f, "{year:+07}")?;
         }
+
         let month = time.month();
         let day = time.day();
         let fraction = time.timestamp_subsec_micros();
         let hour = time.hour();
         let minute = time.minute();
         let second = time.second();
+
         write!(
             f,
             "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z"
@@ -282,6 +287,7 @@ mod tests {
         assert_eq!(last.to_pg_micros(), 9_223_371_331_199_999_999);
         assert_eq!(last.unix_micros(), None);
         assert_eq!(last.rfc3339_local(), last.rfc3339());
+
         // 4714-11-24 BC, julian day 0.
         assert_eq!(
             Instant::from_pg_micros(-211_813_488_000_000_000).rfc3339(),

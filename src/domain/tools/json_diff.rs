@@ -75,6 +75,7 @@ impl Walk {
         if self.same(left.value, right.value) {
             return;
         }
+
         match (object(left), object(right), array(left), array(right)) {
             (Some(left), Some(right), ..) => self.objects(left, right),
             (.., Some(left), Some(right)) => self.arrays(left, right),
@@ -99,6 +100,7 @@ impl Walk {
                 None => walk.add_difference(Change::Removed, Some(Side { value, shown }), None),
             });
         }
+
         for (key, value) in right
             .value
             .iter()
@@ -121,6 +123,7 @@ impl Walk {
             .take_while(|(a, b)| self.same(a, b))
             .count();
         let side = |of: &Part<'_, Vec<Value>>, at: usize| of.value.len() - behind > at;
+
         for at in ahead..left.value.len().max(right.value.len()) - behind {
             let of_left = side(&left, at);
             let of_right = side(&right, at);
@@ -234,6 +237,7 @@ fn decimal(text: &str) -> Option<(bool, String, i64)> {
     if significant.is_empty() {
         return Some((false, String::new(), 0));
     }
+
     let power = exponent.parse::<i64>().ok()?.checked_add(zeros)?;
     Some((
         negative,
@@ -255,6 +259,7 @@ mod tests {
             value,
             shown: value,
         };
+
         differences(side(&left), side(&right), Numbers::ByValue)
             .into_iter()
             .map(|found| {
@@ -277,6 +282,7 @@ mod tests {
             ),
             []
         );
+
         let long = "1234567890123456789012345678901234567890";
         assert_eq!(diff(long, &format!("{long}.000")), []);
         assert_eq!(
@@ -350,6 +356,7 @@ mod tests {
             diff("[1,1]", "[1]"),
             [("1".to_owned(), "removed", Some(json!(1)), None)]
         );
+
         let one = diff(r#"[{"a":1},{"a":2}]"#, r#"[{"a":1},{"a":3}]"#);
         assert_eq!(
             one,

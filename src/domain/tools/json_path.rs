@@ -81,6 +81,7 @@ impl FromStr for WhereClause {
         if text.contains('\0') {
             return Err(InvalidWhere::Nul);
         }
+
         let mut path = Vec::new();
         let mut rest = text;
         loop {
@@ -93,12 +94,14 @@ impl FromStr for WhereClause {
                 path.push(key);
                 rest = after;
             }
+
             while let Some(index) = rest.strip_prefix('[') {
                 let (index, after) = index.split_once(']').ok_or(InvalidWhere::BadIndex)?;
                 let index: i32 = index.trim().parse().map_err(|_| InvalidWhere::BadIndex)?;
                 path.push(index.to_string());
                 rest = after;
             }
+
             let mut chars = rest.chars();
             match chars.next() {
                 Some('=') => {

@@ -37,11 +37,13 @@ impl Names {
         if let Some(entry) = self.entries.iter().find(|entry| folded(entry.1) == wanted) {
             return Ok(entry.0);
         }
+
         let lower = text.to_ascii_lowercase();
         let digits = lower
             .strip_prefix(self.prefix)
             .and_then(|rest| rest.strip_prefix('-'))
             .unwrap_or(&lower);
+
         digits.parse().map_err(|_| UnknownName {
             what: self.what,
             names: self.entries.iter().map(|entry| entry.1).collect(),

@@ -17,9 +17,11 @@ pub fn escape_terminal(text: &str) -> Cow<'_, str> {
     let Some(first) = text.find(is_unsafe) else {
         return Cow::Borrowed(text);
     };
+
     let (clean, rest) = text.split_at(first);
     let mut escaped = String::with_capacity(text.len() + 16);
     escaped.push_str(clean);
+
     for c in rest.chars() {
         match c {
             '\0' => escaped.push_str("\\0"),
@@ -30,6 +32,7 @@ pub fn escape_terminal(text: &str) -> Cow<'_, str> {
             c => escaped.push(c),
         }
     }
+
     Cow::Owned(escaped)
 }
 
@@ -44,6 +47,7 @@ pub fn escape_lines(text: &str) -> String {
             '\r' => characters.peek() == Some(&'\n'),
             c => !is_unsafe(c),
         };
+
         if harmless {
             escaped.push(c);
         } else {
@@ -54,6 +58,7 @@ pub fn escape_lines(text: &str) -> String {
             );
         }
     }
+
     escaped
 }
 
@@ -80,19 +85,23 @@ pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
             break;
         }
     }
+
     // Sequences can be wider than their characters (an emoji with its variation selector).
     let end = match overflow {
         None if text.width() <= max_width => return Cow::Borrowed(text),
         None => text.len(),
         Some(start) => start,
     };
+
     if max_width == 0 {
         return Cow::Borrowed("");
     }
+
     let mut kept = text[..end].to_owned();
     while kept.width() > max_width - 1 {
         kept.pop();
     }
+
     kept.push(ELLIPSIS);
     Cow::Owned(kept)
 }
@@ -121,6 +130,7 @@ fn is_unsafe(c: char) -> bool {
     if c.is_ascii() {
         return c.is_ascii_control();
     }
+
     matches!(c,
         // C1 controls; an 8-bit terminal takes U+009B for ESC [
         '\u{80}'..='\u{9f}'
@@ -188,6 +198,7 @@ mod tests {
     #[test]
     fn reasons_may_contain_joiners_but_no_controls() {
         assert!(!contains_control("stuck since the deploy, می\u{200c}خواهم"));
+
         for text in [
             "two\nlines",
             "tab\there",

@@ -83,6 +83,7 @@ impl TypedTime {
                     "ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`"
                 )
             })?;
+
             return match Local.from_local_datetime(&local) {
                 MappedLocalTime::Single(time) => {
                     Ok(Instant::from_unix_micros(time.timestamp_micros()))
@@ -95,8 +96,10 @@ impl TypedTime {
                 MappedLocalTime::None => Err(SKIPPED.to_owned()),
             };
         }
+
         let time = self.saturated(now);
         let fits = matches!(self, Self::At(_)) || (FIRST..=LAST).contains(&time);
+
         // A saturated time must not reach the database.
         if fits {
             Ok(time)
@@ -180,6 +183,7 @@ fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
         }
         Day::Unsaid => return None,
     };
+
     Some(date.and_time(time))
 }
 
@@ -195,6 +199,7 @@ impl FromStr for TypedTime {
         if is_endless(text) {
             return Err("an infinite time can't be used as a limit; omit it".to_owned());
         }
+
         let ahead = text
             .strip_prefix('+')
             .or_else(|| lower.starts_with("in ").then(|| &text[3..]));
@@ -204,6 +209,7 @@ impl FromStr for TypedTime {
         if lower.ends_with(" ago") {
             return parse_duration(&text[..text.len() - 4]).map(Self::Ago);
         }
+
         match DateTime::parse_from_rfc3339(text) {
             Ok(time) => Ok(Self::At(Instant::from_unix_micros(time.timestamp_micros()))),
             Err(_) => local(&lower)?.ok_or_else(|| mistake(text)),
@@ -223,6 +229,7 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     if let Some(time) = clock(lower) {
         return Ok(Some(TypedTime::Local(Day::Unsaid, time)));
     }
+
     let names = [
         ("yesterday", Day::Yesterday),
         ("today", Day::Today),
@@ -235,6 +242,7 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     else {
         return Ok(None);
     };
+
     let time = if time.is_empty() {
         Some(NaiveTime::MIN)
     } else {
@@ -242,6 +250,7 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
             .strip_prefix([' ', 't'])
             .and_then(clock)
     };
+
     Ok(time.map(|time| TypedTime::Local(day, time)))
 }
 
@@ -255,6 +264,7 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
         // Reject two-digit years.
         found.filter(|(date, _)| date.year() >= 1_000)
     };
+
     let sure = [
         "%Y-%m-%d",
         "%Y/%m/%d",
@@ -267,6 +277,7 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
     if let Some(found) = sure.into_iter().find_map(read) {
         return Ok(Some(found));
     }
+
     for [day_first, month_first] in [
         ["%d.%m.%Y", "%m.%d.%Y"],
         ["%d/%m/%Y", "%m/%d/%Y"],
@@ -280,6 +291,7 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
             (one, other) => return Ok(one.or(other)),
         }
     }
+
     Ok(None)
 }
 
@@ -392,6 +404,7 @@ mod tests {
                 .format("%Y-%m-%d %H:%M:%S")
                 .to_string()
         };
+
         let day = |days: i64| (here.date_naive() + chrono::TimeDelta::days(days)).to_string();
         for (text, expected) in [
             ("2026-12-22", "2026-12-22 00:00:00".to_owned()),
@@ -410,6 +423,7 @@ mod tests {
         ] {
             assert_eq!(parse_time(text, NOW).map(shown), Ok(expected), "{text}");
         }
+
         let minute = chrono::TimeDelta::minutes(1);
         let past =
             |day| move |text: &str| text.parse::<TypedTime>().unwrap().on(day).at(NOW).unwrap();

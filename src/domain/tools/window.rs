@@ -44,6 +44,7 @@ impl Window {
             edges: Vec::new(),
         };
         let (step, inner) = whole.round_times(PERIODS, 0);
+
         Some(Self {
             step,
             edges: [vec![since], inner, vec![until]].concat(),
@@ -71,6 +72,7 @@ impl Window {
             .since
             .saturating_add(step - Duration::from_micros(past.unsigned_abs()));
         let times = std::iter::successors(Some(first), |time| Some(time.saturating_add(step)));
+
         (step, times.take_while(|time| *time < self.until).collect())
     }
 
@@ -86,6 +88,7 @@ impl Window {
             periods: vec![0; self.edges.len() - 1],
             after: 0,
         };
+
         for (period, count) in counts {
             match period {
                 0 => series.before += count,
@@ -109,6 +112,7 @@ mod tests {
     fn a_window_has_its_beginning_and_not_its_end() {
         let window = Window::new(at(30), at(180)).unwrap();
         assert_eq!(window.edges, [30, 60, 120, 180].map(at));
+
         let series =
             window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
         assert_eq!(

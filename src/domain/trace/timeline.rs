@@ -70,6 +70,7 @@ impl MessageTrace {
             };
             entries.push(Entry::new(seen.first_seen_at, "first seen", detail));
         }
+
         if let Some(event) = &self.event {
             let place = event.version.map_or_else(String::new, |version| {
                 format!("version {version} of its stream, ")
@@ -88,6 +89,7 @@ impl MessageTrace {
                 "event stored",
                 format!("{place}{stamp}, {body}"),
             );
+
             entries.push(entry.of(event.event_id));
         }
     }
@@ -121,6 +123,7 @@ impl MessageTrace {
             )
             .of(id),
         );
+
         if let Some(time) = row
             .last_recovery_at
             .filter(|time| Some(*time) != letter.recovered_at)
@@ -134,6 +137,7 @@ impl MessageTrace {
                 .of(id),
             );
         }
+
         if let Some(time) = letter.recovered_at {
             let detail = if row.never_ran() {
                 NEVER_RAN.to_owned()
@@ -142,6 +146,7 @@ impl MessageTrace {
             };
             entries.push(Entry::new(time, "recovered", detail).of(id));
         }
+
         let next = letter.next(self.recovery);
         if let Next::Service(at) = next {
             let detail = letter.outlook(next, None);
@@ -158,6 +163,7 @@ impl MessageTrace {
                 3 => "was triggered early".to_owned(),
                 other => format!("has status {other}"),
             };
+
             let error = run
                 .error
                 .as_deref()
@@ -166,6 +172,7 @@ impl MessageTrace {
             let detail = format!("run {} of the schedule {status}{error}", run.run_id);
             entries.push(Entry::new(run.fired_at, "schedule fired", detail).of(run.schedule_id));
         }
+
         if let Some(schedule) = &self.schedule {
             let paused = if schedule.status == 1 {
                 ", but it is paused"
@@ -173,6 +180,7 @@ impl MessageTrace {
                 ""
             };
             let detail = format!("schedule '{}'{paused}", schedule.schedule_key);
+
             entries.push(
                 Entry::new(schedule.next_fire_at, "schedule fires", detail)
                     .of(schedule.schedule_id),
@@ -192,6 +200,7 @@ impl MessageTrace {
                 receptor.receptor_name, receptor.status, receptor.attempts
             );
             entries.push(Entry::new(receptor.started_at, "receptor started", detail));
+
             if let Some(time) = receptor.completed_at {
                 entries.push(Entry::new(
                     time,
@@ -200,6 +209,7 @@ impl MessageTrace {
                 ));
             }
         }
+
         for cursor in &self.cursors {
             let place = match (cursor.last_event_id, self.event_id()) {
                 (None, _) => "hasn't applied any events from the stream",
@@ -208,6 +218,7 @@ impl MessageTrace {
                 (Some(_), Some(_)) => "hasn't reached this event",
                 (Some(_), None) => "is at an unknown position relative to this event",
             };
+
             let rewinding = if cursor.rewinding {
                 ", flagged for rewind"
             } else {
@@ -219,6 +230,7 @@ impl MessageTrace {
                 .map(|error| format!(": {}", first_line(error)))
                 .unwrap_or_default();
             let detail = format!("{} {place}{rewinding}{error}", cursor.perspective_name);
+
             entries.push(
                 Entry::new(cursor.processed_at, "projection moved", detail)
                     .of(cursor.last_event_id),
@@ -242,6 +254,7 @@ impl MessageTrace {
                 "{} {} by {}: {}{ticket}{outcome}",
                 item.action, item.result, item.actor, item.reason
             );
+
             entries.push(Entry::new(item.started_at, "operator", detail).of(item.operation_id));
         }
     }
@@ -254,15 +267,18 @@ fn work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         (None, None, Some(perspective)) => format!("projection {perspective}"),
         (None, None, None) => row.table.to_string(),
     };
+
     let what = if row.table == crate::domain::tables::WorkTable::Inbox {
         "received"
     } else {
         "queued"
     };
     entries.push(Entry::new(row.created_at, what, place.clone()).of(row.message_id));
+
     if let Some(time) = row.lease_expiry {
         entries.push(Entry::new(time, "lease ends", place.clone()).of(row.instance_id));
     }
+
     if let Some(time) = row.scheduled_for {
         let what = if time == Instant::Infinity {
             "parked"
@@ -271,6 +287,7 @@ fn work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         };
         entries.push(Entry::new(time, what, place.clone()).of(row.message_id));
     }
+
     if let Some(time) = row.processed_at {
         let what = if row.was_refused() {
             "refused"

@@ -20,6 +20,7 @@ impl MessageTrace {
             .iter()
             .filter(|row| row.letter.recovered_at.is_none())
             .count();
+
         match (self.dead.len(), unrecovered) {
             (0, _) => {}
             (all, open) => places.push(format!(
@@ -27,15 +28,18 @@ impl MessageTrace {
                 count(all, "dead letter")
             )),
         }
+
         if self.event.is_some() {
             places.push("event store".to_owned());
         }
+
         places.extend(self.unread().cloned());
         if places.is_empty() {
             places.push(
                 "no longer in any table; queue rows are deleted once they are processed".to_owned(),
             );
         }
+
         places
     }
 
@@ -45,6 +49,7 @@ impl MessageTrace {
             .work
             .iter()
             .map(|row| format!("{}: {}", name(row), self.next_of(row, now, service)));
+
         let dead = self
             .dead
             .iter()
@@ -58,6 +63,7 @@ impl MessageTrace {
                     letter.outlook(next, Some(service))
                 )
             });
+
         let unread = self.unread().map(|what| format!("unknown: {what}"));
         let mut next: Vec<String> = work.chain(dead).chain(unread).collect();
         if next.is_empty() {
@@ -71,6 +77,7 @@ impl MessageTrace {
                 }
             ));
         }
+
         next
     }
 
@@ -89,6 +96,7 @@ impl MessageTrace {
                 "explains why it is waiting and what you can do",
             )
         };
+
         Some(format!("next: {} {what}", command.of(service)))
     }
 
@@ -109,9 +117,11 @@ impl MessageTrace {
                     delete this row"
                 .to_owned();
         }
+
         if row.processed_at.is_some() {
             return "nothing; it has been processed".to_owned();
         }
+
         if row.state_missing {
             return format!(
                 "nothing; no instance can see it because its wh_inbox_state row is missing (run {} \
@@ -119,6 +129,7 @@ impl MessageTrace {
                 command("retry", "")
             );
         }
+
         if row.parked() {
             // The service parks an occurrence when it fails; one that an operator parked may never
             // have run.
@@ -134,6 +145,7 @@ impl MessageTrace {
                     } else {
                         ""
                     };
+
                     format!(
                         "nothing; it is parked until someone runs {}",
                         command("unpark", flag)
@@ -141,13 +153,16 @@ impl MessageTrace {
                 }
             };
         }
+
         if row.coalesce_group.is_some() {
             return "the service will group it with other messages".to_owned();
         }
+
         if row.awaits_stream_head() {
             let look = command!("stream blocked {}", row.message_id).of(service);
             return format!("it runs after an earlier event of its stream (see {look})");
         }
+
         // Such a lease counts as running, but nothing ever ends it.
         if let (Some(holder), None) = (row.instance_id, row.lease_expiry) {
             let steal = if self.live.contains(&holder) {
@@ -155,12 +170,14 @@ impl MessageTrace {
             } else {
                 ""
             };
+
             return format!(
                 "nothing; instance {holder} has a lease on it that never expires (run {} to clear \
                  it)",
                 command("release-lease", steal)
             );
         }
+
         if row.leased(now) {
             let expiry = row.lease_expiry.unwrap_or(now).relative_exactly(now);
             let holder = row.instance_id.map(|id| id.to_string()).unwrap_or_default();
@@ -173,6 +190,7 @@ impl MessageTrace {
                 )
             };
         }
+
         let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let death = if fatal {
             "; the service will then dead-letter it without running it unless its attempt limit is \
@@ -180,6 +198,7 @@ impl MessageTrace {
         } else {
             ""
         };
+
         match row.scheduled_for.filter(|time| *time > now) {
             Some(time) => {
                 let failed = row.status.contains(MessageStatus::FAILED);
@@ -213,6 +232,7 @@ impl MessageTrace {
             .filter(|other| other.message_id == id)
             .count()
             > 1;
+
         let table = if several {
             format!(" --table {}", row.table.name())
         } else {
@@ -238,10 +258,12 @@ fn place(row: &WorkRow) -> String {
     } else {
         "waiting"
     };
+
     let failures = row
         .failures
         .map(|failures| format!(", {}", count(failures, "failure")))
         .unwrap_or_default();
+
     format!(
         "{} ({state}, {}{failures})",
         name(row),

@@ -32,9 +32,11 @@ pub async fn make(
             };
         }
     }
+
     let Callee::Command(command) = &call.what else {
         return Ok(Ok(Effect::Made));
     };
+
     let key = begin.key.id().to_string();
     let version = begin.saga.version.as_deref().unwrap_or_default();
     let places = [(REPAIR_KEY, key.as_str()), (VERSION, version)];
@@ -44,6 +46,7 @@ pub async fn make(
     };
     let ended = process::run(&command, call.timeout, &context.env).await;
     let why = ended.why().unwrap_or_default();
+
     Ok(match ended.termination {
         Termination::NotStarted => Err(Refusal::new("not-possible", why)),
         Termination::Succeeded => Ok(Effect::Made),

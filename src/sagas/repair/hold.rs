@@ -60,6 +60,7 @@ pub async fn look(
         );
         return refused("messages-unknown", why);
     };
+
     let found = messages::of(tx, of, saga, messages::Items::All).await?;
     if !found.whole {
         let left_out = found.left_out.first().cloned().unwrap_or_default();
@@ -68,6 +69,7 @@ pub async fn look(
             format!("can't hold all of its messages; the search skipped {left_out}"),
         );
     }
+
     let now = tx.now();
     let recovery = tx.capabilities().recovery();
     let mut pending = Pending::default();
@@ -89,10 +91,12 @@ pub async fn look(
             Some(Decoded::Read(_)) | None => {}
         }
     }
+
     if tx.capabilities().dead_letters() {
         let unknown = || "unknown".to_owned();
         pending.generation = Some(promotion::generation(tx).await?.unwrap_or_else(unknown));
     }
+
     Ok(Ok(pending))
 }
 
@@ -120,12 +124,14 @@ pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held>
         .store
         .read(async |tx| repairs::held_by(tx, operation).await)
         .await?;
+
     let action = |name: &str| {
         Action::ALL
             .iter()
             .copied()
             .find(|action| action.name() == name)
     };
+
     Ok(Held(
         held.into_iter()
             .filter_map(|one| Some((one.operation_id, action(&one.action)?, one.ids)))
@@ -146,12 +152,14 @@ impl Held {
             } else {
                 "messages"
             };
+
             format!(
                 "held {} saga {messages}; see {}",
                 ids.len(),
                 command!("audit show {operation}")
             )
         };
+
         self.0.iter().map(warning).collect()
     }
 
@@ -170,6 +178,7 @@ impl Held {
                 }
                 None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
             };
+
             if let Err(error) = released {
                 context.console.warn(&format!(
                     "the saga's messages are still held ({}); run {} to release them",
@@ -196,11 +205,13 @@ pub async fn hold(
     };
     let rows_author = author()?;
     let letters_author = author()?;
+
     let rows = if pending.generation.is_some() {
         let options = PromoteOptions {
             generation: pending.generation.clone(),
             ..PromoteOptions::default()
         };
+
         held.add(
             context,
             &Promoting::new(rows_author, options, Guards::default()),
@@ -219,8 +230,10 @@ pub async fn hold(
             ResetFlag::default(),
             Guards::default(),
         );
+
         held.add(context, &parking, &pending.rows, whole).await
     };
+
     let letters = Holding {
         options: HoldOptions {
             until_deploy: false,
@@ -229,10 +242,12 @@ pub async fn hold(
         handover: Handover::new(HandoverGuard::default(), &context.settings),
         author: letters_author,
     };
+
     let all = match rows {
         Ok(()) => held.add(context, &letters, &pending.letters, whole).await,
         failed => failed,
     };
+
     match all {
         Ok(()) => Ok(None),
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),

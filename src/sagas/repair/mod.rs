@@ -91,6 +91,7 @@ pub async fn run(
     let request = request(context, task, &key, why)?;
     let lock = lock(context, &key).await?;
     context.store.begin_operation(&request).await?;
+
     let attempted = match &lock {
         Attempt::Held(_) => {
             match attempt(
@@ -114,6 +115,7 @@ pub async fn run(
         }
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
+
     end(context, task, &key, &request, false, &attempted).await
 }
 
@@ -148,6 +150,7 @@ pub async fn run_planned(
         }
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
+
     match &attempted.refusal {
         Some(refusal) if attempted.tried.is_none() => Err(Error::conflict(format!(
             "nothing was changed: {}",
@@ -190,6 +193,7 @@ async fn end(
         .end_repair(request, key.id(), result, &outcome, &by, planned)
         .await?;
     context.store.progress().under_way(None);
+
     Ok(Repaired {
         operation_id: request.operation_id,
         state: attempted.state(),
@@ -232,6 +236,7 @@ async fn attempt(
             ))
         })
         .await?;
+
     // Check this first. Otherwise our schema would refuse to record an effect that has already
     // happened.
     if needs_approval && planned.is_none() {
@@ -241,6 +246,7 @@ async fn attempt(
             why,
         )));
     }
+
     let mut held = Held::default();
     // We got the lock, so the session that began an interrupted repair is gone. Take over the
     // messages that it held.
@@ -262,6 +268,7 @@ async fn attempt(
             .await?;
         }
     }
+
     let mut attempted = match task.before(&known, key.id()) {
         Err(refusal) => AttemptResult::refused(refusal),
         Ok(Some(begun)) if begun.next() != Next::Make && !task.again() => {
@@ -269,6 +276,7 @@ async fn attempt(
         }
         Ok(begun) => make(context, task, this, begun, &mut held, questions).await?,
     };
+
     match &mut attempted.refusal {
         Some(refusal) if attempted.tried.is_some() || cut_off => {
             if attempted.tried.is_none() {
@@ -280,6 +288,7 @@ async fn attempt(
         }
         _ => attempted.held = held,
     }
+
     Ok(attempted)
 }
 
@@ -299,6 +308,7 @@ async fn take_over_held(
     if standing == Standing::Running {
         return Ok(held);
     }
+
     for operation in held.operations() {
         context.console.note(&format!(
             "messages for {} are still held because it is {standing}; run {} to release them",
@@ -339,12 +349,14 @@ async fn confirm(
             .clone()
             .unwrap_or_else(|| "can't tell how far the last attempt got".to_owned())
     };
+
     let effect = match begun.state {
         State::Made => Effect::Made,
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
         _ => Effect::Unknown(why()),
     };
     let attempted = judge_effect(context, task, &effect, begun.started_at, questions).await?;
+
     Ok(AttemptResult {
         tried: Some(begun.operation_id),
         ..attempted
@@ -372,16 +384,19 @@ async fn make(
             "the saga has changed since the repair was planned",
         )));
     }
+
     let call = match task.call() {
         Ok(call) => call,
         Err(refusal) => return Ok(AttemptResult::refused(refusal)),
     };
+
     let mut attempted = AttemptResult {
         before: questions
             .ask_all(context, task.definition, &key.saga_id)
             .await?,
         ..AttemptResult::default()
     };
+
     let begin = RepairAttempt {
         key,
         saga: task.saga,
@@ -392,6 +407,7 @@ async fn make(
     if task.proposal(&attempted.before) == Some(Proposal::NotUndone) {
         return record_not_undone(context, task, begin, request, attempted.before).await;
     }
+
     let mut pending = Pending::default();
     attempted.refusal = task.objection(&attempted.before);
     if attempted.refusal.is_none() && task.repair == Repair::Compensate {
@@ -404,9 +420,11 @@ async fn make(
             Err(refusal) => attempted.refusal = Some(refusal),
         }
     }
+
     if attempted.refusal.is_some() {
         return Ok(attempted);
     }
+
     // Record the start before holding anything, so that the next attempt finds what a crash leaves
     // behind.
     attempted.refusal = match context.store.start_repair(request, begin).await {
@@ -420,9 +438,11 @@ async fn make(
         }
         started => started?,
     };
+
     if attempted.refusal.is_some() {
         return Ok(attempted);
     }
+
     attempted.tried = Some(request.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
     if task.repair == Repair::Compensate {
@@ -434,10 +454,12 @@ async fn make(
                 .await?;
             attempted.refusal = task.objection(&attempted.before);
         }
+
         if attempted.refusal.is_some() {
             return Ok(attempted);
         }
     }
+
     match effect::make(context, begin, call, request).await? {
         Ok(effect) => {
             let after = judge_effect(context, task, &effect, started_at, questions).await?;
@@ -470,6 +492,7 @@ async fn record_not_undone(
             ..AttemptResult::default()
         });
     }
+
     let why = "the service's own compensation did not finish in time".to_owned();
     let standing = task.definition.standing(task.saga);
     let judged = judge(
@@ -479,6 +502,7 @@ async fn record_not_undone(
         &before,
         true,
     );
+
     Ok(AttemptResult {
         judged: Some(judged),
         tried: Some(request.operation_id),
@@ -514,6 +538,7 @@ async fn judge_effect(
         Some([]) => (Some(Standing::Ended), None),
         None => (None, None),
     };
+
     let late = is_late(started_at, task.definition.settle, now);
     let judged = judge(task.repair, effect, standing, &replies, late);
     Ok(AttemptResult {

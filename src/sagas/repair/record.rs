@@ -48,6 +48,7 @@ impl Task<'_> {
             By::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
             By::Person { .. } => ("person", None),
         };
+
         RepairOptions {
             saga: key.saga.clone(),
             saga_id: key.saga_id.clone(),
@@ -78,6 +79,7 @@ pub(super) fn request(
         task.repair.action()
     };
     let options = task.recorded(key);
+
     Ok(Request {
         selection: options.selection(),
         parameters: json!(options),
@@ -94,6 +96,7 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
             .collect();
         json!(answers)
     };
+
     let state = attempted.state();
     let result = match state {
         Some(State::Done) => ItemResult::Done,
@@ -101,6 +104,7 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
         Some(State::Refused) | None => ItemResult::Skipped,
         Some(State::Started | State::Made | State::Unknown) => ItemResult::Pending,
     };
+
     let code = match (&attempted.refusal, state) {
         (Some(refusal), _) => Some(refusal.code.to_owned()),
         (None, Some(State::Done)) => None,
@@ -111,6 +115,7 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
         (None, Some(judged)) => sentence(task, judged),
         (None, None) => String::new(),
     };
+
     Outcome {
         named: key.saga_id.clone(),
         target: None,
@@ -139,6 +144,7 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
     let remains = list(&judged.remains);
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
+
     match (judged.state, task.repair) {
         (State::Done, Repair::Compensate) => format!("compensated; confirmed by probes: {undone}"),
         (State::Done, Repair::Complete) => format!("completed; confirmed by probes: {undone}"),

@@ -57,6 +57,7 @@ impl Task<'_> {
         };
         let name = &self.definition.name;
         let repair = self.repair;
+
         call.as_ref().ok_or_else(|| {
             Refusal::new(
                 "not-configured",
@@ -74,6 +75,7 @@ impl Task<'_> {
         let By::Job { policy, overdue } = self.by else {
             return None;
         };
+
         Some(self.definition.propose(
             policy,
             self.definition.standing(self.saga),
@@ -95,6 +97,7 @@ impl Task<'_> {
                 Proposal::Wait(why) | Proposal::Human(why) => Some(Refusal::new("not-proved", why)),
             };
         }
+
         if replies.is_empty() {
             let why = format!(
                 "saga.{} has no probe to confirm the result",
@@ -102,6 +105,7 @@ impl Task<'_> {
             );
             return Some(Refusal::new("not-configured", why));
         }
+
         if let Some((silent, why)) = replies
             .iter()
             .find_map(|reply| Some((reply, reply.answer.why()?)))
@@ -111,6 +115,7 @@ impl Task<'_> {
                 format!("{} is inconclusive: {why}", silent.probe),
             ));
         }
+
         match self.repair {
             Repair::Compensate if standing == Standing::Compensating && !self.again() => {
                 let why = format!("the service is compensating it ({AGAIN} overrides)");
@@ -148,6 +153,7 @@ impl Task<'_> {
         let refused = |code, why: String| Err(Refusal::new(code, why));
         let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
             known.iter().partition(|one| one.key == key);
+
         // An interrupted repair is no obstacle, because the holder of the lock abandons it.
         if let Some(other) = others
             .iter()
@@ -161,6 +167,7 @@ impl Task<'_> {
                 format!("another repair is open for this saga: {repair} for {invariant}, {state}"),
             );
         }
+
         let same =
             |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
         if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
@@ -172,9 +179,11 @@ impl Task<'_> {
             );
             return refused("repaired", why);
         }
+
         let Some(own) = own.first().copied() else {
             return Ok(None);
         };
+
         match own.next() {
             Next::Nothing => refused(
                 "repaired",

@@ -116,6 +116,7 @@ pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
         .filter(|letter| *letter != ' ')
         .collect::<String>()
         .to_lowercase();
+
     match (name.as_str(), value.to_lowercase().as_str()) {
         ("integratedsecurity" | "checkcertificaterevocation", "false") => {
             return Some(DriverParameter::Nothing);
@@ -137,9 +138,11 @@ pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
         }
         _ => {}
     }
+
     if IGNORED.contains(&name.as_str()) {
         return Some(DriverParameter::Nothing);
     }
+
     let (_, parameter) = NAMES
         .iter()
         .find(|(names, _)| names.contains(&name.as_str()))?;

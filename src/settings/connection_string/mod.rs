@@ -40,6 +40,7 @@ impl ConnectionString {
         if let Some(rest) = text.strip_prefix("jdbc:postgresql://") {
             return url::read_jdbc(rest, parameters);
         }
+
         match text.split_once("://") {
             Some(("postgres" | "postgresql", rest)) => url::read(rest, parameters),
             Some((scheme, _)) if !scheme.contains('=') => {
@@ -88,6 +89,7 @@ impl ConnectionString {
             .into_iter()
             .map(|(name, value)| (name, Secret::new(value)))
             .collect();
+
         Self {
             parameters,
             separator: "` and `",
@@ -139,6 +141,7 @@ impl Parameters<'_> {
             Some("false") if self.of_driver => drop(self.found.remove("ssl")),
             _ => {}
         }
+
         ConnectionString {
             parameters: self.found,
             separator,

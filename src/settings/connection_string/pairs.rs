@@ -44,9 +44,11 @@ impl Fault {
                 Some(DriverParameter::Parameter("password" | "sslpassword", _))
             )
         };
+
         let is_plain = name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
+
         if is_plain && !behind.as_deref().is_some_and(is_password) {
             Self {
                 what: format!("an unknown parameter `{name}`"),
@@ -81,6 +83,7 @@ pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString
             "use single quotes around a value that contains spaces, as in password='..'",
         ),
     };
+
     let Fault {
         what,
         behind,
@@ -89,6 +92,7 @@ pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString
     let place = behind
         .map(|name| format!(" after `{name}`"))
         .unwrap_or_default();
+
     Err(found
         .invalid(&format!("has {what}{place}"))
         .hint(remedy.unwrap_or(quoting)))
@@ -116,6 +120,7 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
         if rest.is_empty() {
             break;
         }
+
         let fault = |what| Fault::syntax(what, behind.clone());
         let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
         let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
@@ -133,6 +138,7 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
                 if !may_have_spaces && value.contains(char::is_whitespace) {
                     return Err(fault("a value with a space"));
                 }
+
                 pairs.push((parameter.to_owned(), value));
             }
             Some(DriverParameter::Nothing) => {}
@@ -146,9 +152,11 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
             }
             None => return Err(Fault::unknown(name, behind)),
         }
+
         behind = Some(name.to_owned());
         rest = after;
     }
+
     split_ports(&mut pairs);
     Ok(pairs)
 }
@@ -164,6 +172,7 @@ fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
         let (value, after) = text.split_once(';').unwrap_or((text, ""));
         return Some((value.trim_end().to_owned(), false, after));
     };
+
     let mut value = String::new();
     let mut rest = &text[1..];
     loop {
@@ -190,9 +199,11 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
         .find(|(name, _)| name == "port")
         .map(|(_, port)| port.clone())
         .unwrap_or_default();
+
     let Some((_, hosts)) = pairs.iter_mut().find(|(name, _)| name == "host") else {
         return;
     };
+
     let split = |host: &str| {
         let (name, port) = match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((address, rest)) => (address, rest.strip_prefix(':').unwrap_or(rest)),
@@ -201,6 +212,7 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
                 .filter(|(_, port)| !port.contains(':'))
                 .unwrap_or((host, "")),
         };
+
         (
             name.to_owned(),
             if port.is_empty() {
@@ -212,6 +224,7 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
     };
     let (names, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(|host| split(host.trim())).unzip();
     *hosts = names.join(",");
+
     if ports.iter().any(|port| !port.is_empty()) {
         pairs.retain(|(name, _)| name != "port");
         pairs.push(("port".to_owned(), ports.join(",")));
@@ -235,11 +248,13 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
         if parameters::find(name).is_none() {
             return Err(Fault::unknown(name, behind));
         }
+
         let (value, after) =
             value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
         pairs.push((name.to_owned(), value));
         rest = after.trim_start();
     }
+
     Ok(pairs)
 }
 
@@ -257,5 +272,6 @@ fn value_of_libpq(text: &str) -> Option<(String, &str)> {
             other => value.push(other),
         }
     }
+
     (!quoted).then_some((value, ""))
 }

@@ -30,6 +30,7 @@ pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<Connect
             Some(DriverParameter::Unsupported(_)) | None => found.add(&name, value)?,
         }
     }
+
     Ok(found.done("verify-full", "&"))
 }
 
@@ -43,12 +44,15 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
             .invalid("has spaces or control characters")
             .hint("encode spaces as %20"));
     }
+
     let (location, query) = text.split_once('?').unwrap_or((text, ""));
     let (authority, database) = location.split_once('/').unwrap_or((location, ""));
+
     // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.contains('@') {
         return Err(found.invalid("has an unexpected `@`").hint(ENCODE));
     }
+
     // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
@@ -61,6 +65,7 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     };
     let hosts = list(|(host, _)| (*host).to_owned());
     let ports = list(|(_, port)| (*port).to_owned());
+
     // If there are only commas, no address specified a port.
     let ports = if ports.trim_matches(',').is_empty() {
         String::new()
@@ -77,12 +82,14 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     ] {
         pairs.push((name.to_owned(), decode(encoded, found)?));
     }
+
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let Some((name, value)) = pair.split_once('=') else {
             return Err(found
                 .invalid("has a parameter without a value")
                 .hint(ENCODE));
         };
+
         let name = decode(name, found)?;
         if !name
             .chars()
@@ -90,8 +97,10 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
         {
             return Err(found.invalid("has an invalid parameter name").hint(ENCODE));
         }
+
         pairs.push((name, decode(value, found)?));
     }
+
     pairs.retain(|(_, value)| !value.is_empty());
     Ok(pairs)
 }
@@ -103,6 +112,7 @@ fn split_address<'t>(address: &'t str, found: &Parameters<'_>) -> Result<(&'t st
                 .invalid("has an IPv6 address without its closing bracket")
                 .hint("write it as in [::1]:5432"));
         };
+
         return match (after, after.strip_prefix(':')) {
             ("", _) => Ok((host, "")),
             (_, Some(port)) => Ok((host, port)),
@@ -111,6 +121,7 @@ fn split_address<'t>(address: &'t str, found: &Parameters<'_>) -> Result<(&'t st
                 .hint("remove it")),
         };
     }
+
     match address.split_once(':') {
         Some((_, port)) if port.contains(':') => Err(found
             .invalid("has more than one `:` after the host")
@@ -129,6 +140,7 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
             bytes.push(byte);
             continue;
         }
+
         let digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
         match (digit(rest.next()), digit(rest.next())) {
             (Some(high), Some(low)) if high + low > 0 => bytes.push((high * 16 + low) as u8),
@@ -144,6 +156,7 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
             }
         }
     }
+
     String::from_utf8(bytes).map_err(|_| {
         found
             .invalid("has percent-encoded bytes that are not valid UTF-8")

@@ -43,6 +43,7 @@ fn every_fault_of_the_file_is_found() {
     let text = "[profile.a]\nurl = 5\nshema = 'x'\n[profile.b]\nurl_command = 'x'\n\
                 url = 'postgres://db'\n[redakt]\n";
     write(&home.path().join(".config/whizbang/config.toml"), text);
+
     let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
     let mut lines: Vec<_> = messages(&findings, Severity::Error)
         .into_iter()
@@ -76,6 +77,7 @@ fn every_value_of_an_inactive_profile_is_checked() {
             "default_profile = 'a'\n[profile.a]\nurl = 'postgres://db'\n[profile.other]\n{keys}\n"
         );
         write(&home.path().join(".config/whizbang/config.toml"), &text);
+
         let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
         let errors = messages(&findings, Severity::Error);
         assert!(
@@ -91,6 +93,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
     let text = "default_profile = 'a'\n[profile.a]\nurl = 'postgres://ann@db'\n[profile.b]\nurl = 'mysql://ann:s3cret@db'\n\
                 [profile.c]\nurl = 'postgres://db?require_auth=x'\n";
     write(&home.path().join(".config/whizbang/config.toml"), text);
+
     let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
@@ -110,6 +113,7 @@ fn profiles_that_are_not_in_use_are_checked_too() {
             "the connection is encrypted if the server supports it; the server is not verified",
         ]
     );
+
     let broken = SettingsFlags {
         profile: Some("b".to_owned()),
         ..SettingsFlags::default()
@@ -129,6 +133,7 @@ fn a_default_profile_that_does_not_exist_is_found_even_where_it_is_not_in_use() 
         &home.path().join(".config/whizbang/config.toml"),
         "default_profile = 'x'",
     );
+
     let findings = check(&with_url("postgres://db"), &surroundings(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
@@ -146,6 +151,7 @@ fn a_password_that_others_can_see_is_a_warning() {
         let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
         messages(&findings, Severity::Warning).join("; ")
     };
+
     let with_password = "[profile.a]\nurl = 'postgres://ann:s3cret@db'";
     assert!(
         warnings(with_password, 0o644)

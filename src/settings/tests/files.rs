@@ -16,16 +16,19 @@ fn the_file_is_found_by_the_base_directories() {
     let shown = |env: &Env| config_path(env).map(|path| path.display().to_string());
     let env = Env::empty().with_working_folder("/w");
     assert_eq!(shown(&env), None);
+
     let env = env.with_home("/h");
     assert_eq!(
         shown(&env).as_deref(),
         Some("/h/.config/whizbang/config.toml")
     );
+
     let relative = env.clone().with("XDG_CONFIG_HOME", "c");
     assert_eq!(
         shown(&relative).as_deref(),
         Some("/h/.config/whizbang/config.toml")
     );
+
     let env = env.with("XDG_CONFIG_HOME", "/c");
     assert_eq!(shown(&env).as_deref(), Some("/c/whizbang/config.toml"));
     assert_eq!(
@@ -136,16 +139,19 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
         ..SettingsFlags::default()
     };
     assert!(refused(&flags, &env).contains("add [profile.c] to ~/.config/whizbang/config.toml"));
+
     let path = home.path().join(".config/whizbang/config.toml");
     write(
         &path,
         "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'",
     );
+
     let message = refused(&flags, &env);
     assert!(
         message.contains("unknown profile `c` (from --profile) / use one of a, b from ~/"),
         "{message}"
     );
+
     write(
         &path,
         "default_profile='x'\n[profile.a]\nurl='postgres://db'",
@@ -164,6 +170,7 @@ fn a_file_that_is_named_must_exist_and_be_readable() {
         &env.clone().with("WHIZBANG_CONFIG", "x.toml"),
     );
     assert!(message.contains("~/x.toml does not exist"), "{message}");
+
     std::fs::create_dir_all(home.path().join(".config/whizbang/config.toml")).unwrap();
     assert!(
         refused(&SettingsFlags::default(), &env)
@@ -179,6 +186,7 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
         &home.path().join(".config/whizbang/config.toml"),
         "[redact]\nkeys = 5",
     );
+
     let ours = env.clone().with("WHIZBANG_DATABASE_URL", "postgres://db");
     for settings in [
         resolve(&with_url("postgres://db"), &env),
@@ -193,17 +201,20 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
                 .contains("config.toml, line 2: redact.keys is an integer")
         );
     }
+
     // A default profile in the file would override these variables.
     let others = env
         .clone()
         .with("DATABASE_URL", "postgres://db")
         .with("PGHOST", "db");
     assert!(refused(&SettingsFlags::default(), &others).contains("redact.keys"));
+
     let flags = SettingsFlags {
         profile: Some("live".to_owned()),
         ..SettingsFlags::default()
     };
     assert!(refused(&flags, &ours).contains("redact.keys"));
+
     write(
         &home.path().join(".config/whizbang/config.toml"),
         "[redact]\nkeys = ['iban']",
@@ -229,11 +240,13 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
         path,
         home.path().join(".local/state/whizbang/demo/config.toml")
     );
+
     write(
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nschema = 'shop'\n\
          environment = 'demo'\n[saga.checkout]\nquery = 'SELECT 1 AS saga_id'\nterminal = ['DONE']",
     );
+
     let settings = resolve(&flags, &env).unwrap();
     assert_eq!(settings.target.to_string(), "ann@/tmp:5432/shop");
     assert_eq!(
@@ -249,6 +262,7 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
             .map(|saga| saga.name.as_str()),
         Some("checkout")
     );
+
     write(
         &path,
         "[profile.demo]\nurl = 'postgres://ann@/shop?host=/tmp'\nport = 5",
@@ -260,6 +274,7 @@ fn the_demo_s_configuration_comes_from_its_own_state() {
         demo_config_path(&elsewhere).unwrap(),
         Path::new("/s/whizbang/demo/config.toml")
     );
+
     let elsewhere = elsewhere.with("WHIZBANG_DEMO_DIR", "d");
     assert_eq!(
         demo_config_path(&elsewhere).unwrap(),
@@ -279,6 +294,7 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         &home.path().join(".config/whizbang/config.toml"),
         "[profile.demo]\nurl = 5\nnonsense",
     );
+
     let set = [
         ("WHIZBANG_SCHEMA", "other"),
         ("WHIZBANG_CONFIG", "/nowhere/config.toml"),
@@ -287,6 +303,7 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         ("PGSERVICE", "other"),
         ("PGPORT", "1"),
     ];
+
     let env = set
         .into_iter()
         .fold(env, |env, (name, value)| env.with(name, value));
@@ -294,6 +311,7 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         profile: Some("demo".to_owned()),
         ..SettingsFlags::default()
     };
+
     for settings in [
         resolve(&flags, &env),
         resolve(
@@ -306,6 +324,7 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         assert_eq!(settings.schemas.value, Scope::one("shop".to_owned()));
         assert!(settings.target.server_options.is_none());
     }
+
     // An explicit flag still applies, and other profiles are unaffected.
     let named = SettingsFlags {
         schemas: vec!["own".to_owned()],
@@ -315,6 +334,7 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
         resolve(&named, &env).unwrap().schemas.value,
         Scope::one("own".to_owned())
     );
+
     let other = SettingsFlags {
         profile: Some("other".to_owned()),
         ..SettingsFlags::default()
@@ -331,6 +351,7 @@ fn a_command_s_output_is_parsed_like_any_url() {
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"",
     );
+
     let message = refused(&SettingsFlags::default(), &env);
     assert!(
         message.contains(
@@ -339,6 +360,7 @@ fn a_command_s_output_is_parsed_like_any_url() {
         "{message}"
     );
     assert!(!message.contains("s3cret"));
+
     write(
         &path,
         "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"",

@@ -14,10 +14,12 @@ fn sagas(text: &str, profile: Option<&str>) -> Vec<Definition> {
         &home.path().join(".config/whizbang/config.toml"),
         &format!("{profiles}{text}"),
     );
+
     let flags = SettingsFlags {
         profile: profile.map(str::to_owned),
         ..SettingsFlags::default()
     };
+
     resolve(&flags, &surroundings(home.path()))
         .unwrap()
         .sagas
@@ -216,6 +218,7 @@ fn the_check_of_the_configuration_names_its_sagas() {
     let text = "[profile.a]\nurl = 'postgres://db'\n[saga.x]\nquery = 'q'\nprofiles = ['a']\n\
                 [saga.y]\nquery = 'q'";
     write(&home.path().join(".config/whizbang/config.toml"), text);
+
     let flags = SettingsFlags {
         profile: Some("a".to_owned()),
         ..SettingsFlags::default()

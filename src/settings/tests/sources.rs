@@ -51,6 +51,7 @@ fn the_url_comes_from_the_first_source_that_has_one() {
         .with("DATABASE_URL", "postgres://du")
         .with("PGHOST", "pg");
     let in_file = "in ~/.config/whizbang/config.toml";
+
     for (flags, env, host, origin, profile) in [
         (
             with_url("postgres://flag"),
@@ -141,6 +142,7 @@ fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
         resolve(&both, &env).unwrap_err().status(),
         ExitStatus::Usage
     );
+
     let env = env
         .with("WHIZBANG_DATABASE_URL", "postgres://db")
         .with("WHIZBANG_PROFILE", "orders");
@@ -155,6 +157,7 @@ fn production_applies_only_to_the_database_of_the_profile() {
     assert!(settings.is_production());
     assert_eq!(settings.schemas.value, Scope::one("orders".to_owned()));
     assert_eq!(settings.statement_timeout.value, Duration::from_secs(45));
+
     let settings = resolve(&with_url("postgres://db"), &env).unwrap();
     assert!(!settings.is_production());
     assert_eq!(settings.schemas.value, Scope::Only);
@@ -163,6 +166,7 @@ fn production_applies_only_to_the_database_of_the_profile() {
             .unwrap()
             .is_production()
     );
+
     // This setting does not depend on the profile.
     assert_eq!(settings.redact_keys.shown().value, ["iban"]);
     assert_eq!(
@@ -182,12 +186,14 @@ fn limits_come_from_flag_variable_profile_default() {
         timeout: Some(Duration::from_secs(4)),
         ..SettingsFlags::default()
     };
+
     let variables = env
         .clone()
         .with("WHIZBANG_STATEMENT_TIMEOUT", "11s")
         .with("WHIZBANG_LOCK_TIMEOUT", "12s")
         .with("WHIZBANG_CONNECT_TIMEOUT", "13s")
         .with("WHIZBANG_TIMEOUT", "14s");
+
     let limits = |flags: &SettingsFlags, env: &Env| {
         let settings = resolve(flags, env).unwrap();
         [
@@ -198,6 +204,7 @@ fn limits_come_from_flag_variable_profile_default() {
         ]
         .map(|limit| limit.map(|limit| (limit.value.as_secs(), limit.origin.to_string())))
     };
+
     let pair = |seconds: u64, origin: &str| Some((seconds, origin.to_owned()));
     assert_eq!(
         limits(&flags, &variables),
@@ -229,6 +236,7 @@ fn limits_come_from_flag_variable_profile_default() {
             None
         ]
     );
+
     let env = homeless();
     assert_eq!(
         limits(&SettingsFlags::default(), &env),
@@ -266,6 +274,7 @@ fn a_limit_that_the_server_would_take_as_none_is_refused() {
             "{limit:?}"
         );
     }
+
     for text in ["0s", "30", "soon", "100us"] {
         let env = homeless().with("WHIZBANG_STATEMENT_TIMEOUT", text);
         assert!(refused(&SettingsFlags::default(), &env).contains("WHIZBANG_STATEMENT_TIMEOUT"));
@@ -282,6 +291,7 @@ fn schemas_come_from_flags_variable_profile() {
     };
     let one = |name: &str| Scope::one(name.to_owned());
     let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
+
     for (flags, env, expected, origin) in [
         (named(&["a"]), &with_variable, one("a"), "--schema"),
         (named(&["a", "a"]), &with_variable, one("a"), "--schema"),
@@ -315,6 +325,7 @@ fn schemas_come_from_flags_variable_profile() {
             (expected, origin)
         );
     }
+
     let both = SettingsFlags {
         all_schemas: true,
         ..named(&["a"])
@@ -339,6 +350,7 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
     assert_eq!(settings.actor.unwrap().value, "bot");
     assert_eq!(settings.reason.unwrap().value, "fix");
     assert_eq!(settings.ticket, None);
+
     let flags = SettingsFlags {
         actor: Some("carla".to_owned()),
         ..SettingsFlags::default()
@@ -352,6 +364,7 @@ fn actor_reason_and_ticket_are_texts_without_control_characters() {
             .to_string(),
         "--actor"
     );
+
     for variable in ["WHIZBANG_ACTOR", "WHIZBANG_REASON", "WHIZBANG_TICKET"] {
         let env = env.clone().with(variable, "a\u{1b}[2Jb");
         assert!(refused(&SettingsFlags::default(), &env).contains("control characters"));

@@ -145,6 +145,7 @@ fn the_variables_fill_what_the_url_leaves_open() {
         .with("PGUSER", "pguser")
         .with("PGDATABASE", "pgdatabase")
         .with("PGPASSWORD", "pgpassword");
+
     for (url, expected, origins) in [
         (
             "postgres://",
@@ -176,6 +177,7 @@ fn the_variables_fill_what_the_url_leaves_open() {
     ] {
         let target = resolved(url, &env).target;
         assert_eq!(target.to_string(), expected);
+
         let found = [
             target.server.host.origin,
             target.server.port.origin,
@@ -198,6 +200,7 @@ fn the_user_is_never_guessed() {
         target.database.origin.to_string(),
         "default (the user name)"
     );
+
     let nobody = Env::empty();
     assert!(refused(&SettingsFlags::default(), &nobody).contains("no user specified"));
 }
@@ -216,12 +219,14 @@ fn without_a_host_a_server_s_socket_goes_before_localhost() {
             .host
     };
     assert_eq!(host(&env).value, Host::Tcp("localhost".to_owned()));
+
     std::fs::write(folder.path().join(".s.PGSQL.5432"), "").unwrap();
     assert_eq!(host(&env).value, Host::Socket(folder.path().to_owned()));
     assert_eq!(
         host(&env).origin.to_string(),
         "default (a server socket was found there)"
     );
+
     // A socket for another port belongs to another server.
     assert_eq!(
         host(&env.clone().with("PGPORT", "5433")).value,
@@ -242,13 +247,16 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
         target.notes,
         ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]
     );
+
     let alone = resolved("postgres://", &env).target;
     assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
+
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;
     assert_eq!(
         (tunnel.to_string().as_str(), tunnel.notes.len()),
         ("ann@db:6543/x at ::1", 0)
     );
+
     let message = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
     assert!(
         message.contains("hostaddr from --database-url is not an IP address"),
@@ -277,6 +285,7 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
     ] {
         assert_eq!(resolved(url, &env).target.to_string(), expected, "{url}");
     }
+
     let target = resolved("postgres://a,b,c/x?target_session_attrs=read-write", &env).target;
     let passwords: Vec<_> = target
         .servers()
@@ -288,6 +297,7 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
         })
         .collect();
     assert_eq!(passwords, [Some("of-a"), Some("of-b"), None]);
+
     for (url, expected) in [
         ("postgres://a,b,c/x?port=1,2", "different lengths (3 and 2)"),
         (
@@ -330,6 +340,7 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
             "{string}"
         );
     }
+
     for (string, password) in [
         ("Host=db;Password=\"a;b\"\"c\"", "a;b\"c"),
         ("Host=db;Password=a b=c==", "a b=c=="),
@@ -343,6 +354,7 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
             .unwrap();
         assert_eq!(found.value.reveal(), password, "{string}");
     }
+
     let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
     assert_eq!(
         mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"),
@@ -367,6 +379,7 @@ fn a_service_goes_between_the_string_and_the_variables() {
         &of_all.join("pg_service.conf"),
         "[billing]\nhost=billing\n[orders]\nhost=no\n",
     );
+
     let env = surroundings(home.path())
         .with("PGSYSCONFDIR", of_all.as_os_str())
         .with("PGPORT", "1");
@@ -386,12 +399,14 @@ fn a_service_goes_between_the_string_and_the_variables() {
         of_variable("billing").unwrap().target.to_string(),
         "ann@billing:1/ann"
     );
+
     for string in [
         "postgres://?service=orders&dbname=x",
         "service=orders dbname=x",
     ] {
         assert_eq!(resolved(string, &env).target.to_string(), "bob@db:6000/x");
     }
+
     let named = env
         .clone()
         .with("PGSERVICE", "orders")
@@ -409,6 +424,7 @@ fn a_service_goes_between_the_string_and_the_variables() {
         message.contains("unknown service `gone` (from PGSERVICE)"),
         "{message}"
     );
+
     for (line, expected) in [
         ("s3cret", "line 2: expected `key=value`"),
         ("s3cret=x", "line 2: unknown libpq parameter"),
@@ -433,6 +449,7 @@ fn the_password_file_is_asked_last() {
         &home.path().join(".pgpass"),
         "db:*:*:ann:from-file\nlocalhost:*:*:*:local\n",
     );
+
     let env = surroundings(home.path());
     let password = |url: &str, env: &Env| {
         let password = resolved(url, env).target.server.password;
@@ -461,6 +478,7 @@ fn the_password_file_is_asked_last() {
         password("postgres://db?password=own", &env),
         pair("own", "--database-url")
     );
+
     let with_variable = env.clone().with("PGPASSWORD", "variable");
     assert_eq!(
         password("postgres://db", &with_variable),
@@ -481,6 +499,7 @@ fn the_password_file_is_asked_last() {
         password("postgres://db?passfile=other", &env),
         pair("other", "~/other")
     );
+
     // A named password file does not fall back to the default one.
     assert_eq!(
         password("postgres://db", &env.with("PGPASSFILE", "missing")),
@@ -493,6 +512,7 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join(".pgpass");
     write(&path, "*:*:*:*:pw");
+
     for mode in [0o640, 0o604, 0o620] {
         restrict(&path, mode);
         let target = resolved("postgres://db", &surroundings(home.path())).target;
@@ -513,6 +533,7 @@ fn no_text_of_the_settings_holds_the_password() {
     assert!(
         !format!("{settings:?} {} {:?}", settings.target, settings.describe()).contains("s3cret")
     );
+
     let password = settings
         .describe()
         .into_iter()
@@ -564,12 +585,14 @@ fn strings_that_the_drivers_accept_are_accepted() {
             expected
         );
     }
+
     let target = resolved(
         "Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"",
         &homeless(),
     )
     .target;
     assert_eq!(target.search_path, ["orders", "public", "My Shop"]);
+
     // libpq still needs a root certificate.
     assert!(
         refused(

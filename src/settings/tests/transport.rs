@@ -23,12 +23,14 @@ fn sslmode_is_one_of_six_words() {
             (found.value, found.origin.to_string().as_str()),
             (mode, "--database-url")
         );
+
         let found = target("postgres://db", &homeless().with("PGSSLMODE", mode.name())).sslmode;
         assert_eq!(
             (found.value, found.origin.to_string().as_str()),
             (mode, "PGSSLMODE")
         );
     }
+
     for mistyped in ["requires", "Require", "verify_full", "true"] {
         let message = refused(
             &with_url(&format!("postgres://db?sslmode={mistyped}")),
@@ -38,12 +40,14 @@ fn sslmode_is_one_of_six_words() {
             message.contains("has an invalid value") && message.contains("verify-full"),
             "{message}"
         );
+
         let message = refused(
             &with_url("postgres://db"),
             &homeless().with("PGSSLMODE", mistyped),
         );
         assert!(message.contains("from PGSSLMODE"), "{message}");
     }
+
     let default = target("postgres://db", &homeless()).sslmode;
     assert_eq!(
         (default.value, default.origin.to_string().as_str()),
@@ -85,6 +89,7 @@ fn the_effective_mode_is_never_weaker_than_libpq_s() {
     ] {
         assert_eq!(target(url, &env).effective_sslmode(), expected, "{url}");
     }
+
     // libpq's default file counts as given.
     write(&home.path().join(".postgresql/root.crt"), CERTIFICATE);
     let found = target("postgres://db?sslmode=require", &env);
@@ -107,6 +112,7 @@ fn verification_without_an_authority_is_refused() {
             "{message}"
         );
     }
+
     for mode in ["disable", "prefer", "require", "verify-ca"] {
         let message = refused(
             &with_url(&format!("postgres://db?sslrootcert=system&sslmode={mode}")),
@@ -114,6 +120,7 @@ fn verification_without_an_authority_is_refused() {
         );
         assert!(message.contains("too weak"), "{message}");
     }
+
     let found = target(
         "postgres://db?sslrootcert=system&sslmode=verify-full",
         &homeless(),
@@ -134,6 +141,7 @@ fn files_that_are_named_must_hold_what_they_should() {
         &home.path().join("locked.pem"),
         "-----BEGIN ENCRYPTED PRIVATE KEY-----",
     );
+
     for (parameters, expected) in [
         (
             "sslmode=verify-full&sslrootcert=missing.pem",
@@ -158,6 +166,7 @@ fn files_that_are_named_must_hold_what_they_should() {
         let message = refused(&with_url(&format!("postgres://db?{parameters}")), &env);
         assert!(message.contains(expected), "{parameters}: {message}");
     }
+
     // Without TLS no file is looked at.
     assert!(
         target(
@@ -195,11 +204,13 @@ fn a_client_certificate_comes_with_its_private_key() {
     write(&home.path().join("k.pem"), "-----BEGIN PRIVATE KEY-----");
     assert!(refused(&with_url("postgres://db?sslcert=c.pem"), &env).contains("without sslkey"));
     assert!(refused(&with_url("postgres://db?sslkey=k.pem"), &env).contains("without sslcert"));
+
     let url = "postgres://db?sslcert=c.pem&sslkey=k.pem";
     assert_eq!(
         target(url, &env).client_key.unwrap().value,
         home.path().join("k.pem")
     );
+
     restrict(&home.path().join("k.pem"), 0o644);
     assert!(refused(&with_url(url), &env).contains("accessible to other users"));
 }
@@ -229,6 +240,7 @@ fn what_cannot_be_enforced_is_refused() {
                 && message.contains("supported"),
             "{message}"
         );
+
         let message = refused(&SettingsFlags::default(), &homeless().with(variable, value));
         assert!(
             message.starts_with(&format!("{parameter} from {variable} "))
@@ -237,6 +249,7 @@ fn what_cannot_be_enforced_is_refused() {
         );
         assert!(message.contains(" / "), "no hint: {message}");
     }
+
     let message = refused(
         &SettingsFlags::default(),
         &homeless().with("PGDATABASE", "postgres://ann:s3cret@db"),
@@ -311,6 +324,7 @@ fn server_options_pass_through_unless_two_sources_differ() {
     let found = target("postgres://db", &pgoptions).server_options.unwrap();
     assert_eq!(found.value, [("search_path".to_owned(), "a, b".to_owned())]);
     assert_eq!(found.origin.to_string(), "PGOPTIONS");
+
     let url = "postgres://db?options=-c%20geqo%3Doff";
     assert_eq!(
         target(url, &homeless()).server_options.unwrap().value,

@@ -41,6 +41,7 @@ impl ReadTx<'_> {
             .unzip();
         let answers = self.run_isolated(&questions, None).await;
         let answered = texts.into_iter().zip(answers).zip(&questions);
+
         self.answers.0.extend(
             answered
                 .filter(|(_, question)| question.asks())
@@ -63,6 +64,7 @@ impl ReadTx<'_> {
         if self.answers.0.is_empty() || !questions.iter().any(Statement::asks) {
             return None;
         }
+
         let texts: Vec<String> = questions
             .iter()
             .map(|one| self.text_of(one))
@@ -74,6 +76,7 @@ impl ReadTx<'_> {
         if !asked.all(|(_, text)| self.answers.0.contains_key(text)) {
             return None;
         }
+
         Some(
             texts
                 .iter()
@@ -110,6 +113,7 @@ impl ReadTx<'_> {
                     .await
             }
         };
+
         let mut rows = std::array::from_fn(|_| None);
         for (rows, answer) in rows.iter_mut().zip(answers) {
             *rows = match answer.map_err(|error| failure(doing, error)) {
@@ -118,6 +122,7 @@ impl ReadTx<'_> {
                 Err(error) => return Err(error),
             };
         }
+
         Ok(rows)
     }
 
@@ -131,6 +136,7 @@ impl ReadTx<'_> {
         if !questions.iter().any(Statement::asks) {
             return questions.iter().map(|_| Ok(Reply::default())).collect();
         }
+
         let mut answers: Vec<Answer> = Vec::new();
         let mut begin = "SAVEPOINT within";
         loop {
@@ -145,23 +151,28 @@ impl ReadTx<'_> {
                     .chain(settings)
                     .map(|one| self.wire(one)),
             );
+
             let first = message.len();
             message.extend(open.iter().map(|question| self.wire(question.clone())));
             message.push(Wire::Text(LEAVE_SAVEPOINT.to_owned()));
+
             let (replies, failed) = self.send(message).await;
             // A failure outside the questions aborts the transaction, and so does a lost
             // connection.
             let in_question = (first..first + open.len()).contains(&replies.len());
             answers.extend(replies.into_iter().skip(first).take(open.len()).map(Ok));
             let Some(error) = failed else { return answers };
+
             let aborted = !in_question || error.as_database_error().is_none();
             if answers.len() < questions.len() {
                 answers.push(Err(error));
             }
+
             if aborted {
                 self.broken = true;
                 return answers;
             }
+
             begin = "ROLLBACK TO SAVEPOINT within";
         }
     }

@@ -63,6 +63,7 @@ impl Argument for PgInterval {
             days,
             microseconds,
         } = self;
+
         Some(constant(&format!(
             "{months} months {days} days {microseconds} microseconds"
         )))

@@ -75,6 +75,7 @@ impl ReadTx<'_> {
         if let Some(replies) = self.foreseen(doing, &statements) {
             return replies;
         }
+
         let doings: Vec<&str> = statements
             .iter()
             .map(|one| one.doing.unwrap_or(doing))
@@ -88,6 +89,7 @@ impl ReadTx<'_> {
         if let Some(error) = failed {
             return Err(self.abort_with(doings.get(replies.len()).unwrap_or(&doing), error));
         }
+
         let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
         debug!(rows, elapsed = ?begun.elapsed(), "{doing}");
         Ok(replies)
@@ -134,6 +136,7 @@ impl ReadTx<'_> {
                 }
             }
         }
+
         self.send_texts(&texts, replies).await
     }
 
@@ -149,12 +152,14 @@ impl ReadTx<'_> {
                 .map(String::as_str)
                 .collect::<Vec<_>>()
                 .join(";\n");
+
             let results = self
                 .connection
                 .fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
             outcome = receive(results, &mut received).await;
             received.drain(..queued.len().min(received.len()));
         }
+
         // The server sends no reply to an empty statement.
         let mut received = received.into_iter();
         let reply_to = |text: &String| {

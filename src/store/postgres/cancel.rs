@@ -30,11 +30,13 @@ pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) 
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else {
         return;
     };
+
     for backend in backends {
         let cancel = bare(CANCEL)
             .bind(backend.pid)
             .bind(Instant::from_pg_micros(backend.started));
         let _ = cancel.execute(&mut connection).await;
     }
+
     let _ = connection.close().await;
 }

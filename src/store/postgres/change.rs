@@ -182,6 +182,7 @@ impl<'c> AuditedTx<'c> {
         let savepoint = format!("SAVEPOINT attempt_{}", self.attempts);
         self.read.queue.push(savepoint.clone());
         self.forget_prefetched();
+
         match work(self).await {
             Ok(value) => {
                 self.read

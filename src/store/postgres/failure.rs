@@ -18,6 +18,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     else {
         return driver_failure(doing, error);
     };
+
     // This function is called inside other queries, whose descriptions would hide that the liveness
     // check failed.
     let doing = if [Some(database.message()), database.r#where()]
@@ -29,11 +30,13 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     } else {
         doing
     };
+
     let (status, hint) = classify(database.code());
     let mut failure = Error::new(status, format!("could not {doing}"));
     if let Some(hint) = hint {
         failure = failure.hint(hint);
     }
+
     // The routine identifies this error in every language of the server.
     if database.routine() == Some("check_enable_rls") {
         failure = failure
@@ -58,15 +61,18 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
         let grants = command!("migrate grants --role NAME");
         failure = failure.hint(format!("request the privileges listed by {grants}"));
     }
+
     if status == ExitStatus::Schema {
         let doctor = command!("doctor");
         failure = failure.hint(format!(
             "the schema is not what this command expects; run {doctor}"
         ));
     }
+
     if let Some(hint) = database.hint() {
         failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
+
     failure.because(Refusal {
         code: database.code().to_owned(),
         message: database.message().to_owned(),

@@ -65,6 +65,7 @@ fn parse(text: &str) -> Option<Instant> {
         "-infinity" => return Some(Instant::NegInfinity),
         _ => {}
     }
+
     let (text, before_christ) = text
         .strip_suffix(" BC")
         .map_or((text, false), |text| (text, true));
@@ -72,6 +73,7 @@ fn parse(text: &str) -> Option<Instant> {
     let (year, date) = date.split_once('-')?;
     let (month, day) = date.split_once('-')?;
     let year: i64 = year.parse().ok()?;
+
     // The year before 1 is 1 BC.
     let year = if before_christ { 1 - year } else { year };
     Instant::from_date(
@@ -99,8 +101,10 @@ mod tests {
         ] {
             assert_eq!(parse(text), Some(Instant::from_pg_micros(micros)), "{text}");
         }
+
         assert_eq!(parse("infinity"), Some(Instant::Infinity));
         assert_eq!(parse("-infinity"), Some(Instant::NegInfinity));
+
         for text in [
             "",
             "2026-11-30",

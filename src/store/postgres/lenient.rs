@@ -76,6 +76,7 @@ impl Decode<'_, Postgres> for AnyDepth {
                 .get(usize::from(has_version)..)
                 .unwrap_or_default(),
         );
+
         Ok(Self(
             serde_json::from_str(&text).or_else(|_| top_levels(&text, LEVELS))?,
         ))

@@ -59,26 +59,31 @@ impl Store {
             target,
         } = connect::open(self.target(), self.limits().connect).await?;
         self.stay_on(target);
+
         // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin)
             .execute(&mut connection)
             .await
             .map_err(|error| failure(doing, error))?;
+
         let lasting = bare(LAST);
         lasting
             .execute(&mut connection)
             .await
             .map_err(|error| failure(doing, error))?;
+
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
+
         for name in names {
             let row = bare(TRY)
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
                 .map_err(|error| failure(doing, error))?;
+
             if !row
                 .try_get::<bool, _>("held")
                 .map_err(|error| failure(doing, error))?
@@ -86,6 +91,7 @@ impl Store {
                 return Ok(Attempt::Taken(name));
             }
         }
+
         Ok(Attempt::Held(NamedLock { connection }))
     }
 }

@@ -41,6 +41,7 @@ impl Store {
         let direct: Option<bool> = row
             .try_get("direct")
             .map_err(|error| failure(doing, error))?;
+
         // A failure to close the connection is harmless.
         let _ = connection.close().await;
         Ok(direct.unwrap_or(false))
@@ -55,6 +56,7 @@ impl Store {
             SslMode::Allow | SslMode::Prefer => {}
             SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => return Ok(true),
         }
+
         // These modes try TLS first, so they use it whenever requiring it succeeds.
         let options = connect::options(target).ssl_mode(PgSslMode::Require);
         match tokio::time::timeout(self.limits().connect, PgConnection::connect_with(&options))

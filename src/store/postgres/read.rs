@@ -265,12 +265,14 @@ impl ReadTx<'_> {
         let mut rows = query
             .map_err(|error| failure(doing, error))?
             .fetch(&mut *self.connection);
+
         while let Some(row) = rows.try_next().await.map_err(|error| {
             (self.broken, self.queue) = (true, Queue::default());
             failure(doing, error)
         })? {
             take(T::from_row(&row).map_err(|error| failure(doing, error))?);
         }
+
         Ok(())
     }
 

@@ -233,6 +233,7 @@ impl Store {
                 "the operation belongs to service '{service}', which doesn't match --schema"
             )));
         }
+
         self.scope = Scope::Named(vec![service.to_owned()]);
         Ok(())
     }
@@ -267,6 +268,7 @@ impl Store {
             let _ = self.rollback().await;
         } else if let Some(connection) = &mut self.connection {
             self.progress.closed();
+
             // A statement whose error was handled may still have responses pending, which would
             // hold back the rollback.
             let _ = connection.flush().await;
@@ -290,6 +292,7 @@ impl Store {
                 opened.connection
             }
         };
+
         Ok(self.connection.insert(connection))
     }
 
@@ -314,6 +317,7 @@ impl Store {
         let (now, backend, mut capabilities) = self.learn_reconnecting(begin, schema).await?;
         capabilities.partial_view = self.partial_view && access == Access::Read;
         self.on_standby = capabilities.standby;
+
         let Self {
             connection: Some(connection),
             server_now,
@@ -325,6 +329,7 @@ impl Store {
         else {
             return Err(Error::bug("the connection is gone"));
         };
+
         unknown.extend(capabilities.unknown.iter().cloned());
         let queue = settings(&capabilities, limits);
         let mut tx = ReadTx {
@@ -341,6 +346,7 @@ impl Store {
         if access == Access::Write {
             tx.flush("begin a transaction").await?;
         }
+
         progress.opened(backend);
         *server_now = Some(now);
         Ok(tx)
@@ -369,6 +375,7 @@ impl Store {
             schema,
             search_path,
         };
+
         match learn(self.connection().await?, begin, probe, wanted).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.with_causes());
@@ -392,6 +399,7 @@ impl Store {
         let Some(connection) = &mut self.connection else {
             return Ok(());
         };
+
         let ended = sqlx::raw_sql("ROLLBACK").execute(connection).await;
         ended.map(drop).map_err(|error| {
             self.connection = None;
@@ -433,6 +441,7 @@ pub(in crate::store) async fn learn(
     let Some((begun, relations)) = rows.split_first() else {
         return Err(Error::bug("the transaction has no start time"));
     };
+
     let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
     let capabilities = (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
     let capabilities = Capabilities {
@@ -440,6 +449,7 @@ pub(in crate::store) async fn learn(
         ..capabilities
     };
     let now = Instant::from_unix_micros(begun.now);
+
     Ok((
         now,
         Backend {
@@ -457,6 +467,7 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
         path.push_str(", ");
         path.push_str(&quoted(&capabilities.service));
     }
+
     if capabilities.dead_letters_in_public {
         path.push_str(", public");
     }
@@ -480,6 +491,7 @@ pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) ->
         },
     ];
     let literals = values.map(constant);
+
     Queue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 

@@ -79,6 +79,7 @@ impl Statement {
             literals.push(format!("({}::{})", value.literal()?, V::type_info().name()));
             Some(literals)
         });
+
         if let Ok(arguments) = &mut self.arguments
             && let Err(error) = arguments.add(value)
         {
@@ -164,6 +165,7 @@ impl Statement {
         } else {
             sql
         };
+
         Bound {
             sql,
             arguments: self.arguments,
@@ -223,13 +225,16 @@ pub(super) fn with_literals(sql: &str, literals: &[String]) -> String {
         };
         let token = &after[..length];
         let parameter = token.parse::<usize>().ok().filter(|_| mark == "$");
+
         match parameter.and_then(|number| literals.get(number.checked_sub(1)?)) {
             Some(literal) => text.push_str(literal),
             None if mark == "-" && !token.is_empty() => {}
             None => text.extend([mark, token]),
         }
+
         rest = &after[length..];
     }
+
     text + rest
 }
 
@@ -279,9 +284,11 @@ mod tests {
                 })
                 .collect()
         }
+
         for query in Query::all() {
             assert!(without_comments(&query.text()).is_ascii(), "{}", query.name);
         }
+
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
         for path in files(&root.join("src/store"))
             .iter()
@@ -292,6 +299,7 @@ mod tests {
                 "{path:?}"
             );
         }
+
         // Migrations are sent with their comments.
         for path in files(&root.join("migrations/operator")) {
             assert!(

@@ -152,10 +152,12 @@ impl Store {
                 .bind(request.operation_id)
                 .bind(request.named.clone());
             tx.execute("record what needs approval", name).await?;
+
             let plan = bulk::keep(tx).await?;
             operations::append_audit(tx).await?;
             Ok(plan)
         };
+
         Ok(self.transact(request, Mode::Apply, propose).await?)
     }
 
@@ -179,6 +181,7 @@ impl Store {
             let ordinals: Vec<i32> = (0..).take(outcomes.len()).collect();
             bulk::settle(tx, by, &ordinals, &outcomes).await
         };
+
         Ok(self.transact(request, Mode::Apply, perform).await?)
     }
 
@@ -201,6 +204,7 @@ impl Store {
             bulk::append_audit(tx, &with(by, "begun", json!(true))).await?;
             Ok(begun)
         };
+
         Ok(self.transact(request, Mode::Apply, begin).await?)
     }
 
@@ -233,12 +237,14 @@ impl Store {
                 let stop = statement(STOP).bind(tx.operation_id());
                 tx.execute("wait for chunks in progress", stop).await?;
             }
+
             let decide = statement(DECIDE)
                 .bind(tx.operation_id())
                 .bind(digest.to_owned())
                 .bind(decision.name())
                 .bind(Json(by.record.clone()));
             let decided = tx.execute("record the approval decision", decide).await;
+
             decided
                 .map(drop)
                 .map_err(|error| match (error.status(), decision) {
@@ -252,6 +258,7 @@ impl Store {
                     _ => error,
                 })
         };
+
         Ok(self.transact(request, Mode::Apply, decide).await?)
     }
 }

@@ -145,6 +145,7 @@ pub async fn list(
         .bind(order == TimeOrder::Newest)
         .bind(filter.idle)
         .bind(filter.fair_to_actors);
+
     tx.rows("list the operations", list).await
 }
 
@@ -173,6 +174,7 @@ impl FromRow<'_, PgRow> for Item {
             row.try_get::<Option<Json<Value>>, _>(name)
                 .map(|json| json.map(|json| json.0))
         };
+
         Ok(Self {
             named: row.try_get("named")?,
             source_table: row.try_get("source_table")?,

@@ -82,20 +82,24 @@ impl Store {
                     } else {
                         operations::conclude(tx, &places, &outcomes).await?;
                     }
+
                     return Ok(Begun::Done(Settled {
                         operation_id: request.operation_id,
                         outcomes,
                     }));
                 }
             };
+
             let plan = bulk::keep(tx).await?;
             if plan.members == 0 {
                 tx.keep_nothing();
             } else if mode == Mode::Apply {
                 operations::append_audit(tx).await?;
             }
+
             Ok(Begun::Planned(plan, seen))
         };
+
         match self.transact(request, mode, attempt).await {
             Ok(begun) => Ok(begun),
             Err(Attempt::Commit(error)) => Err(error),
@@ -126,6 +130,7 @@ impl Store {
             let outcomes = work(tx).await?;
             Ok(Next::<()>::Done(operations::places(&outcomes), outcomes))
         };
+
         match self.operate(request, mode, all).await? {
             Begun::Done(settled) => Ok(settled),
             Begun::NeedsApprover(refusal) => Err(refusal),
@@ -194,6 +199,7 @@ impl Store {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
+
         let missing = self
             .read(async |tx| privileges::missing_for(tx, action.name()).await)
             .await;
@@ -203,6 +209,7 @@ impl Store {
                 "this command can't be sent to a runner, so it needs a role with direct access",
             );
         }
+
         missing.into_iter().fold(error, |error, grant| {
             error.hint(format!("ask the schema owner to run `{grant}`"))
         })
@@ -224,10 +231,12 @@ impl Store {
         let limits = self.limits();
         let read = self.begin(schema.as_deref(), access).await?;
         progress.changing(request.operation_id);
+
         let mut tx = AuditedTx::of(read, request, mode);
         tx.trust = trust;
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_approvals()?;
+
         let value = work(&mut tx).await?;
         tx.flush("finish the change").await?;
         if tx.mode == Mode::DryRun {
@@ -238,6 +247,7 @@ impl Store {
             self.rollback().await?;
             return Ok((value, None));
         }
+
         progress.committing();
         let committed = sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
@@ -262,6 +272,7 @@ impl Store {
         let read = self.begin(schema.as_deref(), Access::Write).await?;
         let mut tx = AuditedTx::of(read, request, Mode::Apply);
         operations::start(&mut tx, request).await?;
+
         let failed = |named: &String| Outcome {
             named: named.clone(),
             target: None,
@@ -274,10 +285,12 @@ impl Store {
         let outcomes: Vec<Outcome> = request.named.iter().map(failed).collect();
         operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
         operations::append_audit(&mut tx).await?;
+
         let committed = sqlx::raw_sql("COMMIT")
             .execute(&mut *tx.read.connection)
             .await;
         self.progress().closed();
+
         committed
             .map(drop)
             .map_err(|error| failure("record the failure", error))
@@ -292,15 +305,18 @@ impl Store {
     ) -> Error {
         self.forget_connection();
         let operation_id = request.operation_id;
+
         // In a bulk operation this was only one chunk, so say nothing about the others.
         let (what, nothing) = match self.progress().unfinished() {
             Some(_) => ("the current chunk", "the current chunk was not applied"),
             None => ("the change", "nothing was changed"),
         };
+
         for _ in 0..10 {
             let status = self
                 .read_bare(async |tx| operations::transaction_status(tx, xid).await)
                 .await;
+
             match status.as_ref().map(|status| status.as_deref()) {
                 Ok(Some("committed")) => {
                     return Error::new(
@@ -324,6 +340,7 @@ impl Store {
                 _ => tokio::time::sleep(Duration::from_millis(500)).await,
             }
         }
+
         Error::new(
             ExitStatus::Unavailable,
             "the connection was lost during commit; the change may or may not have been applied",

@@ -172,6 +172,7 @@ fn require_records(tx: &ReadTx<'_>) -> Result<()> {
     if tx.capabilities().operations_readable {
         return Ok(());
     }
+
     Err(Error::new(
         ExitStatus::Forbidden,
         "this role is not allowed to read the tables in schema 'whizbang_operator'",

@@ -58,16 +58,19 @@ pub async fn of_letters(
     if letters.is_empty() {
         return Ok(of);
     }
+
     let owners = if library || definitions.iter().any(Definition::is_of_library) {
         library_owners(tx, letters).await?
     } else {
         Ok(Owners::new())
     };
+
     if library {
         for (letter, warning) in library_warnings(&owners, definitions, letters) {
             of.entry(letter).or_default().warnings.push(warning);
         }
     }
+
     for definition in definitions {
         let keys = match &definition.messages {
             None => continue,
@@ -75,6 +78,7 @@ pub async fn of_letters(
                 let streams = letters
                     .iter()
                     .filter_map(|(id, stream)| Some((*id, (*stream)?)));
+
                 match &owners {
                     Ok(owners) => streams
                         .filter_map(|(id, stream)| Some((id, owners.get(&stream)?.saga_id.clone())))
@@ -94,6 +98,7 @@ pub async fn of_letters(
         let mut ids: Vec<String> = keys.iter().map(|(_, saga_id)| saga_id.clone()).collect();
         ids.sort_unstable();
         ids.dedup();
+
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let standings = match &owners {
             Err(error) if definition.is_of_library() => {
@@ -101,6 +106,7 @@ pub async fn of_letters(
             }
             _ => standings(tx, definition, &ids).await?,
         };
+
         let standings = match standings {
             Err(error) if !may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
@@ -112,6 +118,7 @@ pub async fn of_letters(
             }
             standings => standings.map_err(|error| error.with_causes()),
         };
+
         for (letter, saga_id) in keys {
             let standing = match &standings {
                 Ok(standings) => match find(standings, &saga_id) {
@@ -121,6 +128,7 @@ pub async fn of_letters(
                 },
                 Err(why) => Err(why.clone()),
             };
+
             let saga = definition.name.clone();
             of.entry(letter).or_default().configured.push(MessageSaga {
                 saga,
@@ -129,6 +137,7 @@ pub async fn of_letters(
             });
         }
     }
+
     Ok(of)
 }
 
@@ -144,6 +153,7 @@ async fn library_owners(
         tables.owners(tx, streams).await
     })
     .await?;
+
     Ok(owners.map(|owners| {
         owners
             .into_iter()
@@ -176,6 +186,7 @@ fn library_warnings(
                 ));
             }
         };
+
         match state.as_deref()? {
             ABANDONED => Some(format!(
                 "its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"
@@ -194,6 +205,7 @@ fn library_warnings(
             _ => None,
         }
     };
+
     letters
         .iter()
         .filter_map(|(letter, stream)| Some((*letter, warning((*stream)?)?)))
@@ -249,6 +261,7 @@ async fn standings(
             (saga.saga_id, standing)
         })
         .collect();
+
     // The service may not know yet that one of our repairs has held the saga's messages in order to
     // compensate it.
     let ids: Vec<String> = standings.keys().cloned().collect();
@@ -261,5 +274,6 @@ async fn standings(
             *standing = Standing::Compensating;
         }
     }
+
     Ok(Ok(standings))
 }

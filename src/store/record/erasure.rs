@@ -35,6 +35,7 @@ pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<
     if !tx.capabilities().table(PURGE_MARKERS) {
         return Ok(Vec::new());
     }
+
     let find = statement(LEFTOVERS)
         .bind(streams.map(<[Uuid]>::to_vec))
         .bind(tx.service());
@@ -60,5 +61,6 @@ pub async fn erase_saved_rows(
             ),
             _ => error,
         });
+
     Ok(erased?.into_iter().collect())
 }

@@ -120,6 +120,7 @@ impl Store {
                 return Err(error);
             }
         };
+
         let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.connection).await;
         self.progress().closed();
         committed.map(|_| recorded).map_err(|error| {
@@ -146,6 +147,7 @@ async fn record(
         .bind(invariant.name.clone());
     tx.raw_rows("wait for a concurrent check of the invariant", lock)
         .await?;
+
     let run = statement(CHECKED)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
@@ -154,9 +156,11 @@ async fn record(
         .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
         .bind(checked.error.map(str::to_owned));
     tx.raw_rows("record the check", run).await?;
+
     if checked.verdict == Verdict::Unknown {
         return Ok(Vec::new());
     }
+
     let record = statement(RECORD)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
@@ -190,6 +194,7 @@ async fn record(
                 .collect::<Vec<Json<Value>>>(),
         )
         .bind(violations.iter().map(Violation::digest).collect::<Vec<_>>());
+
     tx.rows(doing, record).await
 }
 
@@ -281,6 +286,7 @@ pub async fn list(
         .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
         .bind(order == TimeOrder::Newest);
     let rows: Vec<Row> = tx.rows("list the findings", list).await?;
+
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
@@ -325,8 +331,10 @@ pub async fn of_saga(
     if !tx.capabilities().findings {
         return Ok((Vec::new(), Vec::new()));
     }
+
     let service = tx.capabilities().service.clone();
     let mut found = named(tx, &[service], &[], &[saga_id.to_owned()]).await?;
+
     // Two kinds of saga may have the same ids.
     found.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
     let ids: Vec<Uuid> = found.iter().map(|finding| finding.finding_id).collect();
@@ -397,12 +405,14 @@ pub async fn resolve(
                 .collect::<Vec<_>>(),
         )
         .bind(ids.clone());
+
     let recorded = tx
         .execute("save the findings' previous state", before)
         .await?;
     if recorded != items.len() as u64 {
         return Err(Error::bug("a locked finding no longer exists"));
     }
+
     let resolve = statement(RESOLVE)
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
@@ -413,6 +423,7 @@ pub async fn resolve(
                 .map(|(_, finding)| finding.digest.clone())
                 .collect::<Vec<_>>(),
         );
+
     tx.ids("resolve the findings", resolve).await
 }
 

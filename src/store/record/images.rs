@@ -41,6 +41,7 @@ pub async fn of_work_rows(
         .bind(tx.operation_id())
         .bind(ordinals.to_vec())
         .bind(ids.to_vec());
+
     tx.execute("save the rows' previous state", record.bind(table.name()))
         .await
         .map(drop)
@@ -64,6 +65,7 @@ pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String
                 .map(|(.., table)| known_name(table))
                 .collect::<Vec<_>>(),
         );
+
     tx.execute("save the dead letters' previous state", record)
         .await
         .map(drop)

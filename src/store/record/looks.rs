@@ -58,6 +58,7 @@ impl Store {
         let mut tx = AuditedTx::of(read, request, Mode::Apply);
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
+
         if !capabilities.operations_readable {
             return Err(Error::schema(
                 "this role is not allowed to read schema 'whizbang_operator'",
@@ -67,6 +68,7 @@ impl Store {
                 command!("migrate grants --role NAME --read-only")
             )));
         }
+
         let (service, era) = match capabilities.service.as_str() {
             "" => (service, ""),
             chosen => (chosen, capabilities.era()),
@@ -87,6 +89,7 @@ impl Store {
             "argv": request.argv,
             "tool_version": env!("CARGO_PKG_VERSION"),
         });
+
         let record = statement(RECORD)
             .bind(Json(look))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
@@ -98,6 +101,7 @@ impl Store {
                 _ => error,
             })?;
         let end = if look.recorded { "COMMIT" } else { "ROLLBACK" };
+
         tx.control("record the payload view", end).await
     }
 }

@@ -24,6 +24,7 @@ impl Store {
         let store = statement(STATE)
             .bind(job.to_owned())
             .bind(posted.cloned().map(Json));
+
         match self.unaudited("store the notification state", store).await {
             Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state).unwrap_or_default()),
             Err(error) if error.status() == ExitStatus::Schema => Err(older_schema()),

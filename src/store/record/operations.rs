@@ -80,6 +80,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
         .bind(request.actor.environment.clone());
+
     tx.execute("start recording the change", start)
         .await
         .map_err(|error| audit_failure(tx, error))?;
@@ -101,10 +102,12 @@ pub(super) async fn conclude(
         "settled"
     };
     settle_items(tx, ordinals, outcomes).await?;
+
     let totals = totals(tx, tally, state, None);
     if tx.is_dry_run() {
         return write(tx, totals).await;
     }
+
     append_after(tx, totals.doing(TOTALS), link(tx)).await
 }
 
@@ -178,18 +181,21 @@ pub(super) async fn settle_items(
     if items.is_empty() {
         return Ok(());
     }
+
     let target = |pick: fn(&Target) -> Option<Uuid>| -> Vec<Option<Uuid>> {
         items
             .iter()
             .map(|(_, outcome)| outcome.target.as_ref().and_then(pick))
             .collect()
     };
+
     let table = |(_, outcome): &(i32, &Outcome)| {
         outcome
             .target
             .as_ref()
             .map(|target| target.source_table.clone())
     };
+
     let settle = statement(SETTLE_ITEMS)
         .bind(tx.operation_id())
         .bind(
@@ -233,6 +239,7 @@ pub(super) async fn settle_items(
                 .collect::<Vec<Json<&Value>>>(),
         )
         .bind(tx.chunk());
+
     tx.execute("record the results", settle)
         .await
         .map(drop)
@@ -248,6 +255,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
             .as_ref()
             .map(|target| target.source_table.clone())
     };
+
     let record = statement(RECORD_DONE)
         .bind(tx.operation_id())
         .bind(
@@ -277,15 +285,18 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
                 .collect::<Vec<Json<&Value>>>(),
         )
         .bind(tx.chunk());
+
     let recorded = tx
         .execute("record the results", record)
         .await
         .map_err(|error| audit_failure(tx, error))?;
+
     if recorded != items.len() as u64 {
         return Err(Error::bug(
             "a completed item's dead letter no longer exists",
         ));
     }
+
     tx.mark_recorded(items.iter().map(|(ordinal, ..)| *ordinal));
     Ok(())
 }

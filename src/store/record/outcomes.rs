@@ -105,6 +105,7 @@ pub async fn of_operation(
         .bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
+
     for sql in [OUTBOX, INBOX, PERSPECTIVE] {
         let of_table: Vec<Row> = tx
             .rows(
@@ -114,6 +115,7 @@ pub async fn of_operation(
             .await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
     }
+
     // A message that left no trace in its table may have left one elsewhere.
     let gone = |item: &&Item| {
         rows.get(&item.ordinal)
@@ -123,6 +125,7 @@ pub async fn of_operation(
     let handled = receptors(tx, &gone).await?;
     let deletions = deletions(tx, &gone).await?;
     let linked = tx.capabilities().recovery().follows_message;
+
     Ok(items
         .into_iter()
         .map(|item| {
@@ -159,12 +162,14 @@ fn item_fate(
             .contains(&item.message_id)
             .then_some(Evidence::Receptor)
     };
+
     let asked = match linked_status.filter(|_| item.handed_over) {
         _ if item.never_ran => Some(false),
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
     };
+
     let seen = OutcomeEvidence {
         asked,
         dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
@@ -183,6 +188,7 @@ fn item_fate(
         may_be_deleted: recovering || deletions.may_have_taken(&item),
     };
     let (fate, evidence) = seen.fate();
+
     ItemFate {
         ordinal: item.ordinal,
         message_id: item.message_id,
@@ -206,6 +212,7 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
     ) else {
         return Ok(BTreeSet::new());
     };
+
     let ids: Vec<Uuid> = gone.iter().map(|item| item.message_id).collect();
     let find = statement(RECEPTORS).bind(ids).bind(since);
     tx.ids("check what receptors have handled", find).await
@@ -226,6 +233,7 @@ impl Deletions {
                 .as_ref()
                 .is_none_or(|handled| handled.contains(of))
         };
+
         item.is_of_inbox()
             && (item.started_at < self.before
                 || item.message_type.as_ref().is_none_or(|of| !handled(of)))
@@ -242,11 +250,13 @@ async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
         // An empty registry says nothing about any type.
         handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());
     }
+
     // If the retention is unknown, any message may have been deleted.
     let retention = match service_settings::stuck_inbox_retention(tx).await {
         Err(error) if error.status() == ExitStatus::Config => Duration::ZERO,
         retention => retention?,
     };
+
     Ok(Deletions {
         handled,
         before: tx.now().saturating_sub(retention),

@@ -128,6 +128,7 @@ pub async fn of_sagas(
     if !tx.capabilities().repairs {
         return Ok(Vec::new());
     }
+
     let service = tx.capabilities().service.clone();
     let find = statement(OF_SAGAS)
         .bind(service)
@@ -199,6 +200,7 @@ impl Store {
             let start = async |tx: &mut AuditedTx<'_>| start(tx, begin).await;
             return Ok(self.transact(request, Mode::Apply, start).await?);
         };
+
         // Roll back on a refusal, so that the approval is not consumed.
         let start = async |tx: &mut AuditedTx<'_>| match start(tx, begin).await? {
             Some(refusal) => Err(Error::conflict(refusal.why)),
@@ -226,28 +228,34 @@ impl Store {
                 // effect.
                 bulk::lock_operation(tx).await?;
             }
+
             if let Some(moved) = moved(tx, begin).await? {
                 return Ok(Err(moved));
             }
+
             let go_ahead = statement(GO_AHEAD)
                 .bind(key)
                 .bind(tx.operation_id())
                 .bind(outside);
+
             if tx.execute("record the repair", go_ahead).await? == 0 {
                 return Ok(Err(Refusal::new(
                     "locked",
                     "another session has taken over the repair",
                 )));
             }
+
             let Callee::Sql(sql) = &call.what else {
                 return Ok(Ok(()));
             };
+
             let version = begin.saga.version.as_deref().unwrap_or_default();
             let text = key.to_string();
             configured::effect(tx, sql, &[&begin.key.saga_id, &text, version], call.timeout)
                 .await?;
             Ok(Ok(()))
         };
+
         Ok(self
             .transact_with(Access::Fenced, request, Mode::Apply, make)
             .await?)
@@ -270,6 +278,7 @@ impl Store {
             tx.execute("record that the repair was not applied", end)
                 .await
         };
+
         Ok(self
             .transact(request, Mode::Apply, let_go)
             .await
@@ -301,10 +310,12 @@ impl Store {
                     .bind(result.remains.clone())
                     .bind(result.why.clone())
                     .bind(before);
+
                 tx.execute("record the result of the repair", end).await?;
             }
             Ok::<(), Error>(())
         };
+
         if planned {
             let perform = async |tx: &mut AuditedTx<'_>| {
                 note(tx).await?;
@@ -312,6 +323,7 @@ impl Store {
             };
             return self.perform(request, by, perform).await.map(drop);
         }
+
         let end = async |tx: &mut AuditedTx<'_>| {
             note(tx).await?;
             let state = if outcome.result == ItemResult::Failed {
@@ -320,8 +332,10 @@ impl Store {
                 "settled"
             };
             operations::settle(tx, std::slice::from_ref(outcome), state, None).await?;
+
             bulk::append_audit(tx, by).await
         };
+
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
 }
@@ -332,12 +346,14 @@ pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result
     if !request.action.is_repair() {
         return Ok(());
     }
+
     let in_effect: Vec<Uuid> = tx
         .ids("read the repair", statement(IN_EFFECT).bind(id))
         .await?;
     if in_effect.is_empty() {
         return Ok(());
     }
+
     Err(
         Error::conflict("the repair may already have taken effect, so it can't be cancelled").hint(
             format!(
@@ -354,6 +370,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
     if let Some(moved) = moved(tx, begin).await? {
         return Ok(Some(moved));
     }
+
     let Key {
         service,
         saga,
@@ -361,6 +378,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         invariant,
         repair,
     } = begin.key;
+
     let start = statement(START)
         .bind(begin.key.id())
         .bind(service.clone())
@@ -372,6 +390,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         .bind(tx.operation_id())
         .bind(begin.before.map(|before| before.state.name()));
     let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
+
     Ok(started
         .is_empty()
         .then(|| Refusal::new("locked", "another session started repairing it first")))
@@ -398,5 +417,6 @@ async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
             _ => "the saga has changed since it was checked".to_owned(),
         },
     };
+
     Ok(Some(Refusal::new("moved", moved)))
 }

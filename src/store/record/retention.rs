@@ -90,6 +90,7 @@ impl std::fmt::Display for Pruned {
             pruned_at,
             ..
         } = self;
+
         write!(
             f,
             "pruned on {} by operation {pruned_by}",
@@ -153,6 +154,7 @@ pub async fn prune(
         .bind(chunks)
         .bind(keep_operations)
         .bind(keep_ordinals);
+
     tx.rows("prune the saved rows", prune).await
 }
 

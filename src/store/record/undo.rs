@@ -64,6 +64,7 @@ impl FromRow<'_, PgRow> for DoneItem {
             &work_table
         };
         let is_row: bool = row.try_get("is_row")?;
+
         Ok(Self {
             ordinal: row.try_get("ordinal")?,
             source_table: row.try_get("item_table")?,
@@ -129,6 +130,7 @@ pub async fn last_change(
         .bind(tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.row("find the last change", find).await?;
+
     Ok((
         id.zip(is_older)
             .map(|(id, is_older)| LastChange { id, is_older }),

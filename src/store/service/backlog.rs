@@ -54,6 +54,7 @@ pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
         })
         .collect();
     parts::narrow(tx, Part::Scheduled).await;
+
     let scheduled = statement(sql)
         .up_to(parts::cut(tx, Part::Scheduled))
         .bind(delays)
@@ -69,6 +70,7 @@ impl FromRow<'_, PgRow> for Scheduled {
             index: column.to_owned(),
             source: "unknown value".into(),
         };
+
         Ok(Self {
             table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,
             waits: match waits.as_str() {

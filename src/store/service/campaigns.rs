@@ -55,6 +55,7 @@ impl FromRow<'_, PgRow> for Cohort {
                 wave_started_at: row.try_get("wave_started_at")?,
             }),
         };
+
         Ok(Self {
             fingerprint: row.try_get("fingerprint")?,
             campaign,
@@ -75,11 +76,13 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
     if !known(tx) {
         return Ok(None);
     }
+
     parts::narrow(tx, Part::DeadLetters).await;
     let list = statement(LIST)
         .up_to(parts::cut(tx, Part::DeadLetters))
         .bind(limit)
         .bind(ERROR_TEXT);
+
     tx.rows("list the service's campaigns", list)
         .await
         .map(Some)
@@ -114,6 +117,7 @@ pub async fn of_dead_letters(
     if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
         return Ok(BTreeMap::new());
     }
+
     let find = statement(OF_DEAD_LETTERS).bind(ids.to_vec()).bind(counts);
     let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
     Ok(found

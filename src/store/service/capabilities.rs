@@ -179,6 +179,7 @@ impl Capabilities {
         if self.dead_letters() {
             return Ok(());
         }
+
         Err(Error::schema(format!(
             "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or \
              in public",
@@ -228,6 +229,7 @@ impl Capabilities {
         if self.findings && self.approvals {
             return Ok(());
         }
+
         Err(
             Error::schema("schema 'whizbang_operator' has no findings table yet")
                 .hint(run_migrations()),

@@ -22,6 +22,7 @@ impl Query {
             operator: "<",
             edge: Uuid::max(),
         };
+
         self.on_all_columns(schema, table)
             .up_to(Some(cut))
             .fitted(fit, schema)

@@ -55,6 +55,7 @@ impl Store {
         if !self.scope().several() {
             return Ok(vec![self.read(async |tx| work(tx).await).await?]);
         }
+
         let mut schemas = match self.scope() {
             Scope::Named(schemas) => schemas.clone(),
             _ => {
@@ -64,9 +65,11 @@ impl Store {
         };
         schemas.sort();
         schemas.dedup();
+
         if schemas.is_empty() {
             return Err(no_service());
         }
+
         let mut results = Vec::with_capacity(schemas.len());
         for schema in schemas {
             results.push(
@@ -74,6 +77,7 @@ impl Store {
                     .await?,
             );
         }
+
         Ok(results)
     }
 
@@ -129,9 +133,11 @@ pub(in crate::store) fn require_service(
             command!("migrate grants --role NAME")
         )));
     }
+
     if !capabilities.service.is_empty() {
         return Ok(());
     }
+
     let services = &capabilities.services;
     match schema {
         _ if services.is_empty() => Err(no_service()),
@@ -181,6 +187,7 @@ fn choose(
             .iter()
             .find_map(|schema| services.get(schema.as_str()).copied()),
     };
+
     let of = |schema: &str| -> BTreeMap<String, BTreeSet<String>> {
         relations
             .iter()
@@ -196,17 +203,20 @@ fn choose(
     let dead_letters_left_in_public = chosen.is_some_and(|chosen| chosen != "public")
         && !dead_letters_in_public
         && shared.contains_key(DEAD_LETTERS);
+
     if dead_letters_in_public {
         for (relation, columns) in shared {
             tables.entry(relation).or_insert(columns);
         }
     }
+
     let home = |relation: &&Relation| {
         Some(relation.schema.as_str()) == chosen
             || (dead_letters_in_public
                 && relation.schema == "public"
                 && relation.relation == DEAD_LETTERS)
     };
+
     let ours = |name: &str| {
         relations
             .iter()
@@ -214,6 +224,7 @@ fn choose(
     };
     let is_ours = |name: &str| ours(name).is_some();
     let may_use = |name: &str| ours(name).is_some_and(|one| one.usable && one.readable);
+
     Capabilities {
         unknown: relations
             .iter()
@@ -286,6 +297,7 @@ impl Relation {
             .triggers
             .iter()
             .filter(|trigger| !columns::TRIGGERS.contains(&trigger.as_str()));
+
         columns
             .map(|column| format!("column {schema}.{relation}.{column}"))
             .chain(triggers.map(|trigger| format!("trigger {trigger} on {schema}.{relation}")))
@@ -301,6 +313,7 @@ impl FromRow<'_, PgRow> for Relation {
             .strip_prefix('"')
             .and_then(|rest| rest.strip_suffix('"'));
         let marked: Vec<String> = row.try_get::<Option<_>, _>("columns")?.unwrap_or_default();
+
         Ok(Self {
             filled: marked
                 .iter()
@@ -363,6 +376,7 @@ mod tests {
             ("orders", true)
         );
         assert_eq!(search_path(&one), "pg_catalog, \"orders\", public");
+
         let two = choose(
             vec![
                 relation("orders", "wh_outbox"),

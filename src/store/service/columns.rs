@@ -230,6 +230,7 @@ impl Statement {
                 .collect::<Vec<_>>()
                 .join(", ")
         };
+
         self.fill(&format!("{{{of}columns}}"), &list(quoted))
             .fill(&format!("{{{of}values}}"), &list(value))
             .fill(&format!("{{{of}changes}}"), &list(change))
@@ -263,6 +264,7 @@ fn change(column: &str) -> String {
         }
         _ => String::new(),
     };
+
     format!("{name} = CASE WHEN {has}{differs} THEN {value} ELSE w.{name} END")
 }
 

@@ -72,11 +72,13 @@ pub async fn each(
     if let Some(limit) = query.timeout {
         tx.limit(limit).await?;
     }
+
     let sql = format!("{} LIMIT {}", within(ROWS, query.sql), query.limit);
     let mut statement = Statement::configured(sql);
     for argument in query.arguments {
         statement = statement.bind((*argument).to_owned());
     }
+
     tx.each(doing, statement, |row: Columns| take(row.columns.0))
         .await
 }
@@ -95,6 +97,7 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
             .because(error)
             .hint(format!("fix the {section} query in the configuration file"));
     }
+
     let explained = Error::new(error.status(), message);
     let explained = match error.status() {
         ExitStatus::Timeout => explained.hint(format!(
@@ -105,6 +108,7 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
             .iter()
             .fold(explained, |explained, hint| explained.hint(hint)),
     };
+
     explained.because(error)
 }
 
@@ -119,6 +123,7 @@ fn is_invalid_query(error: &Error) -> bool {
         let class = code.get(..2).unwrap_or_default();
         code == "25006" || code != "42501" && ["0A", "21", "22", "42"].contains(&class)
     };
+
     error.status() == ExitStatus::Config || code.is_some_and(wrong)
 }
 
@@ -138,6 +143,7 @@ pub(in crate::store) async fn effect(
     for argument in &arguments[..named.unwrap_or_default()] {
         statement = statement.bind((*argument).to_owned());
     }
+
     tx.execute("run the repair", statement).await
 }
 

@@ -109,10 +109,12 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
             text.push(',');
         }
         let Some(field) = field else { continue };
+
         if !field.is_empty() && !field.contains(['"', ',', '\n', '\r']) {
             text.push_str(field);
             continue;
         }
+
         text.push('"');
         for (part, piece) in field.split('"').enumerate() {
             if part > 0 {
@@ -120,6 +122,7 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
             }
             text.push_str(piece);
         }
+
         text.push('"');
     }
     text.push_str("\r\n");
@@ -153,6 +156,7 @@ pub async fn count(
             count.bind(only.map(<[Uuid]>::to_vec)),
         )
         .await?;
+
     Ok(counted.count.unsigned_abs())
 }
 
@@ -180,6 +184,7 @@ pub async fn page(
     let mut bytes = 0;
     let mut last = None;
     let doing = "read the dead letters";
+
     match form {
         Form::Ndjson => {
             tx.each(doing, rows, |row: Line| {
@@ -199,10 +204,12 @@ pub async fn page(
             .await?;
         }
     }
+
     page.next = last.map(|id| Place {
         after: Some(id),
         limit: next_limit(i64::try_from(page.count).unwrap_or(i64::MAX), bytes),
     });
+
     Ok(page)
 }
 
@@ -243,6 +250,7 @@ pub async fn arrivals(
     if let Some(all) = try_arrivals(tx, lines).await? {
         return Ok(all.into_iter().map(Ok).collect());
     }
+
     // The server does not say which line is invalid, so try them one at a time.
     let mut each = Vec::with_capacity(lines.len());
     for line in lines {

@@ -73,6 +73,7 @@ pub async fn count(
     take: impl FnMut(Counted),
 ) -> Result<()> {
     const DOING: &str = "count the dead letters";
+
     tx.capabilities().require_dead_letters()?;
     parts::narrow_dead_letters(tx, filter).await?;
     let with_errors = by == CountBy::Error;
@@ -84,5 +85,6 @@ pub async fn count(
         .bind(with_errors)
         .bind(ERROR_TEXT)
         .bind(limit.filter(|_| !with_errors));
+
     tx.each(DOING, count, take).await
 }

@@ -132,6 +132,7 @@ async fn types_that_pass(
     if !filter.narrows() {
         return Ok(None);
     }
+
     let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
     let mut types = BTreeSet::new();
     let mut all = true;
@@ -144,6 +145,7 @@ async fn types_that_pass(
         },
     )
     .await?;
+
     Ok(all.then(|| types.into_iter().collect()))
 }
 
@@ -156,14 +158,17 @@ pub async fn groups(
 ) -> Result<Groups> {
     tx.capabilities().require_dead_letters()?;
     let is_cut = parts::narrow_dead_letters(tx, filter).await?;
+
     // Finding where an error first appeared takes all dead letters, however few pass the filter.
     let too_many = is_cut || (filter.narrows() && parts::bound(tx, Part::DeadLetters).is_some());
     if too_many && details.first_appearance {
         parts::leave_out(tx, "which errors are new");
     }
+
     let only_passing = too_many || !details.first_appearance;
     let (admitted, mut verdicts) = judged::dead_letters(tx, filter, details.verdicts).await?;
     let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
+
     // A text is returned once for each generation it appeared in.
     let mut numbers: HashMap<i64, i32> = HashMap::new();
     // The filter may exclude an error's first appearance, so search all dead letters that could
@@ -190,6 +195,7 @@ pub async fn groups(
                 .entry(row.generation.clone())
                 .or_insert(row.first_at);
             *first = row.first_at.min(*first);
+
             let found = row
                 .text
                 .as_deref()
@@ -200,16 +206,19 @@ pub async fn groups(
                 first_at: row.first_at,
                 new_in: row.generation.clone(),
             });
+
             if row.first_at < group.first_at {
                 group.first_at = row.first_at;
                 group.new_in = row.generation;
             }
+
             if let (Some(_), Some(hash)) = (found, row.hash) {
                 numbers.insert(hash, group.number);
             }
         },
     )
     .await?;
+
     let newest = if narrowed {
         let newest = statement(GENERATIONS);
         let newest: Option<Generation> = tx.optional("read the generations", newest).await?;
@@ -221,6 +230,7 @@ pub async fn groups(
             .max_by_key(|(_, first)| *first)
             .map(|(generation, _)| generation)
     };
+
     let by_number: HashMap<i32, ErrorSignature> = known
         .iter()
         .filter_map(|(found, group)| Some((group.number, (*found)?)))
@@ -234,6 +244,7 @@ pub async fn groups(
         .bind(ERROR_TEXT)
         .bind(limit);
     let mut found = Groups::default();
+
     for row in tx
         .rows::<GroupRow>("group the dead letters", groups)
         .await?
@@ -247,6 +258,7 @@ pub async fn groups(
             .get(&signature)
             .filter(|group| !only_passing && is_build(&group.new_in))
             .map(|group| group.new_in.clone());
+
         found.groups.push(Group {
             signature,
             count: row.count,
@@ -262,6 +274,7 @@ pub async fn groups(
             verdicts: admitted_verdicts(&filter.messages, verdicts.remove(&signature)),
         });
     }
+
     Ok(found)
 }
 

@@ -62,6 +62,7 @@ pub async fn count(
     by_hour: bool,
 ) -> Result<DeadLetterTotals> {
     const DOING: &str = "count the dead letters";
+
     tx.capabilities().require_dead_letters()?;
     let [rows] = tx.batch(DOING, [ask(tx, within, by_hour)]).await?;
     let rules = tx.capabilities().recovery();
@@ -69,6 +70,7 @@ pub async fn count(
         .into_iter()
         .map(|line| line.judged(rules))
         .collect();
+
     Ok(DeadLetterTotals { buckets, rules })
 }
 
@@ -77,10 +79,12 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statemen
     if !tx.capabilities().dead_letters() {
         return statement(NOTHING);
     }
+
     let within = within.map(|within| PgInterval {
         microseconds: i64::try_from(within.as_micros()).unwrap_or(i64::MAX),
         ..PgInterval::default()
     });
+
     statement(TOTALS)
         .bind(within)
         .bind(by_hour)
@@ -112,6 +116,7 @@ impl DeadLetterTotals {
                     newest,
                 });
         }
+
         counts.into_values().collect()
     }
 
@@ -127,6 +132,7 @@ impl DeadLetterTotals {
         {
             *counts.entry(bucket.reason).or_default() += bucket.count;
         }
+
         let mut counts: Vec<_> = counts.into_iter().collect();
         counts.sort_by_key(|(reason, count)| (std::cmp::Reverse(*count), *reason));
         counts
@@ -156,6 +162,7 @@ impl DeadLetterTotals {
             .filter(|bucket| is_held(bucket))
             .map(|bucket| bucket.oldest)
             .min()?;
+
         Some((self.sum(is_held), oldest))
     }
 
@@ -244,6 +251,7 @@ impl BucketRow {
             None,
             rules,
         );
+
         let step = next_step(self.reason, self.recovery_attempts);
         let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
         Bucket {

@@ -96,6 +96,7 @@ pub async fn list(
         },
         id: listed.dead_letter_id,
     };
+
     Ok(rows
         .into_iter()
         .map(|(listed, letter)| (position(listed), letter))
@@ -136,6 +137,7 @@ impl UnreadableLetter {
             source_id,
             source_table,
         } = about;
+
         Self {
             dead_letter_id: odd.id,
             source_id,
@@ -181,11 +183,13 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
         )
         .await?,
     );
+
     let messages: Vec<Uuid> = ids
         .iter()
         .copied()
         .filter(|id| !named.contains_key(id))
         .collect();
+
     if !messages.is_empty() {
         let by_message = by_id(messages, Ids::Messages);
         let found = tx
@@ -193,6 +197,7 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
             .await?;
         add_named(&mut named, found);
     }
+
     Ok(named)
 }
 
@@ -246,6 +251,7 @@ pub async fn of_same_messages(
             Decoded::Unreadable(odd) => unreadable.push(UnreadableLetter::of(about, odd)),
         }
     }
+
     Ok((letters, unreadable))
 }
 
@@ -291,6 +297,7 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<
     let rows: Vec<(Uuid, bool)> = tx
         .rows("check whether the messages were requeued", find)
         .await?;
+
     let row = |(id, was_refused)| {
         (
             id,
@@ -301,6 +308,7 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<
             },
         )
     };
+
     Ok(rows.into_iter().map(row).collect())
 }
 
@@ -334,6 +342,7 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
             .try_get::<Option<AnyDepth>, _>("schedule")?
             .map(|json| json.0);
         let at_most_once = schedule.as_ref().and_then(message::at_most_once);
+
         Ok(Self {
             letter: DeadLetter::from_row(row)?,
             at_most_once,
@@ -351,6 +360,7 @@ pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Ve
     if ids.is_empty() {
         return Ok(ids);
     }
+
     tx.ids(
         "read the dead letters' notes",
         statement(NEVER_RAN).bind(ids),

@@ -158,12 +158,14 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
             })
         })
     };
+
     let relation = |wanted: &RecommendedIndex| {
         found
             .iter()
             .find(|found| found.table == wanted.table)
             .map(|found| found.relation.clone())
     };
+
     let missing = wanted
         .iter()
         .filter(|wanted| !serves(wanted))
@@ -174,6 +176,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
         .filter(|found| !found.valid)
         .filter_map(|found| found.index.clone())
         .collect();
+
     Ok(Indexes { missing, invalid })
 }
 
@@ -200,6 +203,7 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
+
     let twins = statement(TWIN_DEAD_LETTERS);
     tx.row(
         "compare the service's dead letters with those in public",
@@ -233,6 +237,7 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);
     }
+
     let is_part = parts::narrow(tx, Part::Outbox).await;
     let find = statement(UNPLACED_OUTBOX).up_to(parts::cut(tx, Part::Outbox));
     let found: OddRows = tx

@@ -46,6 +46,7 @@ pub async fn list(
     if parts::narrow_dead_letters(tx, &open).await? {
         parts::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
     }
+
     let list = filters::dead_letters(DUE, filter, &Admitted::ANY, FilterContext::by(tx))
         .bind(after.map(|(place, _)| place.due_at))
         .bind(after.map(|(place, _)| place.dead_letter_id))
@@ -53,6 +54,7 @@ pub async fn list(
         .bind(limit)
         .bind(ERROR_TEXT)
         .bind(tx.capabilities().recovery().follows_message);
+
     tx.keyed("list the dead letters that are due", "dead_letter_id", list)
         .await
 }

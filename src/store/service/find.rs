@@ -181,6 +181,7 @@ impl Row {
             (Document::Scope, scope),
             (Document::Metadata, metadata),
         ];
+
         // `Some(None)` is a match in the error.
         let locate = |text: &SearchText| {
             let inside = documents
@@ -188,10 +189,12 @@ impl Row {
                 .filter_map(|(document, value)| text.place(*document, value.as_ref()?));
             let inside = inside.min_by_key(|found| found.value.is_none());
             let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
+
             // A field that equals the text is a better hit than an error that mentions it.
             (in_error || inside.is_some())
                 .then(|| inside.filter(|found| found.value.is_some() || !in_error))
         };
+
         let (inside, scattered) = match locate(&search.phrase) {
             Some(inside) => (inside, false),
             None => (
@@ -205,6 +208,7 @@ impl Row {
                 true,
             ),
         };
+
         search.admits_tenant(tenant.as_deref()).then_some(Hit {
             id: self.id?,
             stream_id: self.stream_id,
@@ -242,6 +246,7 @@ pub async fn search(
         Place::FailedProjections => (NEXT_PROJECTIONS, None),
         Place::Events => (NEXT_EVENTS, None),
     };
+
     let first = sought.words.first().unwrap_or(&sought.phrase);
     let tenant = sought.tenant.as_deref().and_then(SearchText::new);
     let parts: Vec<String> = sought
@@ -250,6 +255,7 @@ pub async fn search(
         .chain(&tenant)
         .map(|word| contains(&word.plain_part()))
         .collect();
+
     let mut searched = SearchOutcome::default();
     let mut before = Uuid::max();
     let mut portion = FIRST_BATCH;
@@ -259,12 +265,14 @@ pub async fn search(
         if left.is_zero() {
             return Ok(searched);
         }
+
         let next = statement(sql)
             .bind(before)
             .bind(portion)
             .bind(first.pattern())
             .bind(first.pattern_in_json())
             .bind(parts.clone());
+
         let next = match scheduled {
             Some(scheduled) => next.bind(scheduled),
             None => next,
@@ -275,11 +283,13 @@ pub async fn search(
         else {
             return Ok(searched);
         };
+
         let (seen, last) = rows.first().map_or((0, None), |row| (row.seen, row.last));
         searched.rows += seen;
         searched
             .hits
             .extend(rows.into_iter().filter_map(|row| row.hit(sought, place)));
+
         match last.filter(|_| seen == portion) {
             Some(last) => before = last,
             None => {
@@ -287,9 +297,11 @@ pub async fn search(
                 return Ok(searched);
             }
         }
+
         let faster = begun.elapsed() < PACE;
         portion = if faster { portion * 2 } else { portion / 2 }.clamp(MIN_BATCH, MAX_BATCH);
     }
+
     searched.enough = true;
     Ok(searched)
 }

@@ -30,6 +30,7 @@ pub async fn line(
     if of.is_empty() {
         return Ok(Some(Vec::new()));
     }
+
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
@@ -38,6 +39,7 @@ pub async fn line(
         WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
         WorkTable::Inbox => statement(INBOX).bind(of.to_vec()).bind(ROWS),
     };
+
     let line: Option<Vec<QueuedRow>> = tx
         .rows_in_time("check for messages waiting behind the rows", find)
         .await?;

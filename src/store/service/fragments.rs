@@ -39,6 +39,7 @@ pub const fn around_work_rows(
     const OUTBOX: &str = sql!("service/work_rows/passing_outbox.sql");
     const INBOX: &str = sql!("service/work_rows/passing_inbox.sql");
     const PERSPECTIVE: &str = sql!("service/work_rows/passing_perspective.sql");
+
     [
         before,
         "(", OUTBOX, query,

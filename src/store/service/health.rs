@@ -57,6 +57,7 @@ pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
         Extent::Stream(stream) => (Some(stream), None),
     };
     let within = |query| statement(query).bind(stream).bind(limit);
+
     match topic {
         // It is read with the circumstances, because it also explains single rows.
         Topic::PartitionMap => None,
@@ -96,9 +97,11 @@ pub async fn symptoms(
             ..Symptoms::default()
         }));
     }
+
     let Some(question) = ask(tx, topic, extent) else {
         return Ok(None);
     };
+
     let doing = format!("check {}", topic.name());
     let [rows] = tx.batch(&doing, [question]).await?;
     Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
@@ -117,6 +120,7 @@ pub async fn checkup(
             .all_instances_idle()
             .map(|problem| problem.to_string()),
     );
+
     for topic in Topic::ALL {
         match symptoms(tx, topic, extent, around).await {
             Ok(symptoms) => {
@@ -131,6 +135,7 @@ pub async fn checkup(
             Err(error) => checkup.notes.push(error.with_causes()),
         }
     }
+
     Ok(checkup)
 }
 

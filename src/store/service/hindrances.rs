@@ -176,12 +176,14 @@ pub(super) fn add(
         .into_iter()
         .map(|held| (held.id, held.until))
         .collect();
+
     let owner = |owned: OwnerRow| {
         let OwnerRow {
             id,
             instance_id,
             handover_deadline,
         } = owned;
+
         (
             id,
             PartitionOwner {
@@ -190,6 +192,7 @@ pub(super) fn add(
             },
         )
     };
+
     let owners: BTreeMap<Uuid, PartitionOwner> =
         read(DOING, owners)?.into_iter().map(owner).collect();
     for (key, row) in rows {
@@ -198,5 +201,6 @@ pub(super) fn add(
             facts.partition = owners.get(&key.message_id).copied();
         }
     }
+
     Ok(())
 }

@@ -145,6 +145,7 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
     let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else {
         return Ok(elsewhere);
     };
+
     let enter =
         |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
     for home in homes.into_iter().filter(|home| home.schema != own) {
@@ -152,15 +153,18 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
             elsewhere.unreadable.push(home.schema);
             continue;
         }
+
         tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
         let find = statement(ELSEWHERE).bind(ids.to_vec());
         let found: Vec<CopyRow> = tx.rows(doing, find).await?;
         tx.raw_rows(doing, enter(None)).await?;
+
         for found in found {
             let copy = Copy {
                 schema: home.schema.clone(),
                 recovered: found.recovered,
             };
+
             elsewhere
                 .copies
                 .entry(found.dead_letter_id)
@@ -168,6 +172,7 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaC
                 .push(copy);
         }
     }
+
     Ok(elsewhere)
 }
 

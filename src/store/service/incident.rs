@@ -72,6 +72,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSe
         .bind(window.until)
         .bind(edges(window));
     let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
+
     Ok(DeadLetterSeries {
         recovered: series(window, &rows, |row| row.recovered),
         not_recovered: series(window, &rows, |row| row.count - row.recovered),

@@ -110,6 +110,7 @@ pub async fn ask(
             };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
+
             (violations(rows), count)
         }
         invariant::Query::BuiltIn(built_in) => {
@@ -123,12 +124,14 @@ pub async fn ask(
     };
     let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
     let partial_view = tx.capabilities().partial_view;
+
     if partial_view && violations.is_empty() {
         return Err(Error::new(
             ExitStatus::Forbidden,
             "no violation is visible, but rows may be hidden",
         ));
     }
+
     Ok(Some(Answer {
         violations,
         complete: !partial_view && (read as i64) < MAX_ROWS,
@@ -239,6 +242,7 @@ async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let once = parked
         .into_iter()
         .filter(|row| message::at_most_once(&row.metadata.0).is_some());
+
     Ok(ViolationScan {
         violations: once.map(|row| row.found.into()).collect(),
         read,
@@ -274,21 +278,26 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     if !associations {
         return Ok(lost);
     }
+
     let handled: Vec<Text> = tx.rows(DOING, statement(HANDLED)).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
+
     // An empty registry proves nothing about any type.
     if handled.is_empty() {
         return Ok(lost);
     }
+
     let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
     let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
     lost.read = lost.read.max(gone.len());
+
     let mut ran = BTreeSet::<Uuid>::new();
     if let (true, Some(since)) = (receptors, gone.iter().map(|row| row.recovered_at).min()) {
         let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
         let find = statement(RECEPTORS).bind(ids).bind(since);
         ran = tx.ids(DOING, find).await?;
     }
+
     let gone = gone
         .into_iter()
         .filter(|row| !ran.contains(&row.message_id));

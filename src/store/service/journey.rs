@@ -67,6 +67,7 @@ fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
         Place::DeadLetters => DEAD_LETTERS,
     };
     let quoted = Value::from(text).to_string();
+
     statement(sql)
         .bind(first)
         .bind(last)
@@ -111,6 +112,7 @@ pub async fn related(
         if left < Duration::from_millis(20) {
             break;
         }
+
         let millis = reach as i64 * 1_000;
         let find = headers(
             place,
@@ -123,15 +125,19 @@ pub async fn related(
         else {
             break;
         };
+
         let sharing = rows
             .iter()
             .filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
         related.ids.extend(sharing.map(|(id, _)| *id));
+
         if rows.len() == ENOUGH {
             break;
         }
+
         related.reach = reach;
     }
+
     Ok(related)
 }
 
@@ -144,12 +150,14 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
     if tx.capabilities().table("wh_message_deduplication") {
         receipts = Some(tx.rows(doing, of_messages(RECEIPTS)).await?);
     }
+
     let mut ids = messages.to_vec();
     ids.extend(
         events
             .iter()
             .flat_map(|event| event.projections.iter().copied()),
     );
+
     let mut dead = Vec::new();
     if tx.capabilities().dead_letters() {
         ids.extend(
@@ -158,6 +166,7 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
         );
         dead = incarnations::of_messages(tx, &ids, false).await?;
     }
+
     let (dead, odd_dead) = Decoded::split(dead);
     let (work, odd_work) = Decoded::split(
         work_rows::by_id(tx, &ids)
@@ -166,6 +175,7 @@ pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence
             .map(|(_, row)| row)
             .collect(),
     );
+
     Ok(Evidence {
         service: tx.capabilities().service.clone(),
         dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),

@@ -202,10 +202,12 @@ impl JudgedCases {
             if_once,
             if_repeated,
         } = prospects;
+
         let filter = asked.filter;
         if !filter.admits_signature(signature) {
             return;
         }
+
         if let Some(verdict) = verdict {
             *self
                 .verdicts
@@ -214,6 +216,7 @@ impl JudgedCases {
                 .entry(verdict)
                 .or_default() += row.count;
         }
+
         let exception = |(more, turned)| {
             (turned != verdict).then(|| {
                 (
@@ -229,6 +232,7 @@ impl JudgedCases {
         };
         self.once.extend(exception((0, if_once)));
         self.repeated.extend(if_repeated.and_then(exception));
+
         if filter.is_judged() && filter.admits_verdict(verdict) {
             self.keys.push(row.key);
         }
@@ -288,6 +292,7 @@ pub(in crate::store) async fn dead_letters(
     )
     .await?;
     let admitted = found.admitted(&filter.messages);
+
     Ok((admitted, found.verdicts))
 }
 
@@ -307,6 +312,7 @@ pub(in crate::store) async fn work_rows(
         counts: false,
     };
     let found = judged(tx, asked, false, all, which, once).await?;
+
     Ok(found.admitted(&filter.messages))
 }
 
@@ -322,6 +328,7 @@ async fn judged(
     if !asked.filter.is_judged() && !asked.counts {
         return Ok(found);
     }
+
     let now = tx.now();
     let judge = &asked.filter.judge;
     let mut cache = ShapeCache::default();
@@ -333,6 +340,7 @@ async fn judged(
             row.message_type.clone(),
             judge.text_conditions(error),
         );
+
         let prospects = cache.get(error, context, || {
             if asked.judges() {
                 judge.prospects(&row.case(dead, now))
@@ -343,14 +351,17 @@ async fn judged(
                 }
             }
         });
+
         found.take(row, prospects, &asked);
     })
     .await?;
+
     if !found.repeated.is_empty() {
         let keys = Admitted(Some(found.repeated.keys().cloned().collect()));
         let rows: Vec<CaseMember> = tx
             .rows("find the rows with repeated errors", which(keys))
             .await?;
+
         for rows in rows.chunks(BATCH_SIZE) {
             let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
             let deaths = deaths(tx, &messages).await?;
@@ -364,12 +375,14 @@ async fn judged(
                 let Some(&exception) = found.repeated.get(key) else {
                     continue;
                 };
+
                 let before = deaths.before(
                     source_table,
                     *message_id,
                     dead.then_some(*id),
                     exception.signature,
                 );
+
                 if before >= exception.more {
                     found.apply_exception(
                         exception,
@@ -380,15 +393,18 @@ async fn judged(
             }
         }
     }
+
     found
         .once
         .retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
+
     if !found.once.is_empty() {
         // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys
         // are compared here.
         let rows: Vec<Scheduled> = tx
             .rows("check for messages that must run only once", once)
             .await?;
+
         for Scheduled {
             key,
             source_table,
@@ -404,6 +420,7 @@ async fn judged(
             }
         }
     }
+
     Ok(found)
 }
 
@@ -454,6 +471,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
     if messages.is_empty() || !tx.capabilities().dead_letters() {
         return Ok(deaths);
     }
+
     let mut known = |death: Death| {
         let known = PastDeath {
             table: death.source_table.unwrap_or_default(),
@@ -463,6 +481,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
         };
         deaths.0.entry(death.message_id).or_default().push(known);
     };
+
     let doing = "check for earlier dead letters";
     let there = statement(DEATHS).bind(messages);
     let gone = if tx.capabilities().operations_readable {
@@ -478,6 +497,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetter
         .into_iter()
         .chain(read(doing, &gone)?)
         .for_each(&mut known);
+
     Ok(deaths)
 }
 
@@ -543,6 +563,7 @@ pub async fn note_guarantees(
                 ..case.clone()
             })
     };
+
     let asked: Vec<Uuid> = subjects
         .iter()
         .filter(|one| matters(&one.case))
@@ -551,6 +572,7 @@ pub async fn note_guarantees(
     if asked.is_empty() {
         return Ok(());
     }
+
     let look = statement(SCHEDULES).bind(asked);
     let found: Vec<Occurrence> = tx
         .rows("check for messages that must run only once", look)
@@ -560,12 +582,14 @@ pub async fn note_guarantees(
         .filter(|one| one.runs_once())
         .map(|one| one.id)
         .collect();
+
     for subject in subjects
         .iter_mut()
         .filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id)))
     {
         subject.case.once = true;
     }
+
     Ok(())
 }
 
@@ -593,5 +617,6 @@ pub async fn judge(
         case.before = deaths.before(table, *message_id, *dead_letter_id, case.signature);
         judge.judge(case)
     };
+
     Ok(subjects.iter_mut().map(judged).collect())
 }

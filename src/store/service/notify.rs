@@ -78,6 +78,7 @@ pub async fn work(
     let owned: Vec<Uuid> = owned.into_iter().collect();
     let doing = "notify the stream owners";
     let owners = statement(OWNERS).bind(table.name()).bind(&owned);
+
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");
     let by_map = statement(if may_have_map { BY_MAP } else { NOTHING });
@@ -87,11 +88,13 @@ pub async fn work(
     if live.is_empty() {
         return Ok(Notified::Nobody);
     }
+
     let owners: Vec<Uuid> = read_ids(doing, &owners)?;
     let all_owned = owners.len() == owned.len() && owners.iter().all(|owner| live.contains(owner));
     if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
         return Ok(Notified::Owners);
     }
+
     notify(tx, table.name(), &live).await?;
     Ok(Notified::Everyone(live.len()))
 }

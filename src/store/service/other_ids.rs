@@ -72,6 +72,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let there = tx.capabilities();
     let among = |there: bool, sql| {
         if there {
@@ -80,6 +81,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
             statement(NOTHING)
         }
     };
+
     let doing = "identify the ids";
     let questions = [
         among(true, MESSAGES),
@@ -91,6 +93,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         instances::ask(tx),
         among(there.operations_readable, RECORDED).bind(tx.service()),
     ];
+
     let [
         messages,
         events,
@@ -101,6 +104,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
         instances,
         recorded,
     ] = tx.batch(doing, questions).await?;
+
     // If an id has several meanings, the first wins.
     let mut found = BTreeMap::new();
     for row in read::<IdRow>(doing, &messages)? {
@@ -111,6 +115,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
             tables.extend(row.name.as_deref().and_then(WorkTable::from_wh_name));
         }
     }
+
     for row in read::<IdRow>(doing, &events)? {
         let other = found
             .entry(row.id)
@@ -119,19 +124,23 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
             items.extend(row.name.zip(row.related));
         }
     }
+
     for rows in [streams, dead_letter_streams] {
         for row in read::<IdRow>(doing, &rows)? {
             found.entry(row.id).or_insert(OtherId::Stream);
         }
     }
+
     for row in read::<IdRow>(doing, &operations)? {
         found.entry(row.id).or_insert(OtherId::Operation);
     }
+
     for row in read::<IdRow>(doing, &schedules)? {
         found.entry(row.id).or_insert(OtherId::Schedule {
             stream: row.related,
         });
     }
+
     for row in read::<InstanceFacts>(doing, &instances)? {
         if ids.contains(&row.instance_id) {
             let InstanceFacts {
@@ -141,6 +150,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
                 live,
                 ..
             } = row;
+
             found.entry(instance_id).or_insert(OtherId::Instance {
                 host_name,
                 last_heartbeat_at,
@@ -148,9 +158,11 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
             });
         }
     }
+
     for row in read::<IdRow>(doing, &recorded)? {
         let message = row.related.unwrap_or(row.id);
         found.entry(row.id).or_insert(OtherId::Recorded { message });
     }
+
     Ok(found)
 }

@@ -75,9 +75,11 @@ pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
             WorkTable::Inbox => COUNT_INBOX,
             WorkTable::Perspective => COUNT_PERSPECTIVE,
         };
+
         statement(query)
             .bind(min_attempts)
             .up_to(parts::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
     };
+
     WorkTable::ALL.map(count)
 }

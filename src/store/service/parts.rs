@@ -73,6 +73,7 @@ pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
     let Depth::Bounded(rows) = tx.bounds.depth else {
         return None;
     };
+
     let (table, times) = if part == Part::DeadLetters {
         ("wh_dead_letters", 1)
     } else {
@@ -104,6 +105,7 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
     let Some(bound) = bound(tx, part) else {
         return false;
     };
+
     let few = bound / COSTLY;
     let half = bound / 2;
     let newest = end == TimeOrder::Newest;
@@ -117,10 +119,12 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
             .bind(newest),
     };
     tx.foresee(vec![ask.clone()]).await;
+
     let edge = tx.ids::<Vec<Uuid>>(DOING, ask).await;
     let Some(edge) = edge.unwrap_or_default().pop() else {
         return false;
     };
+
     stop_at(tx, part, end, edge);
     let beyond = match part {
         Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
@@ -190,6 +194,7 @@ async fn stop_after(
     let Some(edge) = edge.pop() else {
         return Ok(None);
     };
+
     stop_at(tx, Part::DeadLetters, end, edge);
     Ok(Some(all_but(
         end,
@@ -208,6 +213,7 @@ fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
         (_, TimeOrder::Oldest) => "<",
         (_, TimeOrder::Newest) => ">",
     };
+
     tx.bounds.cuts.insert(
         part.column(),
         Cut {

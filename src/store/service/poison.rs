@@ -105,6 +105,7 @@ pub async fn list(
         }))
         .bind(limit)
         .bind(ERROR_TEXT);
+
     let list = if by_attempts {
         list.bind(after.and_then(|after| after.tries))
     } else {
@@ -190,5 +191,6 @@ pub async fn count(
         .bind(age_bounds(tx.now()))
         .bind(by == CountBy::Error)
         .bind(ERROR_TEXT);
+
     tx.each("count the failed rows", count, &mut take).await
 }

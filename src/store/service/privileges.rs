@@ -107,6 +107,7 @@ impl Purpose {
                 .iter()
                 .any(|one| one.held && one.verb == verb && one.privilege == privilege)
         };
+
         // Operators share the requester's other privileges.
         let submits = privileges
             .iter()
@@ -117,6 +118,7 @@ impl Purpose {
             (Self::Requesting, submits),
             (Self::Running, holds(RUN, "INSERT")),
         ];
+
         let further = further
             .into_iter()
             .filter_map(|(purpose, holds)| holds.then_some(purpose));
@@ -147,9 +149,11 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
                 .map(|privilege| (verb, "table", name, *privilege)),
         );
     };
+
     for verb in WORK_VERBS {
         WORK.iter().for_each(|name| table(verb, name, &["UPDATE"]));
     }
+
     table("retry", "wh_inbox_state", &["INSERT"]);
     for verb in REPAIR_VERBS {
         table(verb, "repairs", &["INSERT", "UPDATE"]);
@@ -157,11 +161,13 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         table(verb, "finding_changes", &["INSERT"]);
         table(verb, "invariant_checks", &["INSERT", "UPDATE"]);
     }
+
     for verb in ["promote", "replay", "edit", "compensate", "reconcile"] {
         WORK.iter()
             .for_each(|name| table(verb, name, &["INSERT", "UPDATE", "DELETE"]));
         table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
     }
+
     table("replay", "wh_message_deduplication", &["UPDATE"]);
     table("undo", "wh_perspective_cursors", &["UPDATE"]);
     for verb in ["undo", "restore", "import"] {
@@ -171,28 +177,34 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             &["INSERT", "UPDATE", "DELETE"],
         );
     }
+
     WORK.iter()
         .for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
     table("undo", "wh_dead_letters", &["INSERT", "UPDATE", "DELETE"]);
     table("undo", "wh_message_deduplication", &["UPDATE"]);
+
     // A purge needs UPDATE too, because it locks the rows before it deletes them.
     for verb in DEAD_LETTER_VERBS {
         table(verb, "wh_dead_letters", &["UPDATE"]);
     }
+
     table("edit", "wh_dead_letters", &["DELETE"]);
     table("import", "wh_dead_letters", &["INSERT"]);
     table("purge", "wh_dead_letters", &["DELETE"]);
     table("restore", "wh_dead_letters", &["INSERT"]);
     table("erase", "wh_dead_letters", &["DELETE"]);
+
     for verb in FINDING_VERBS {
         table(verb, "findings", &["INSERT", "UPDATE"]);
         table(verb, "finding_changes", &["INSERT"]);
     }
+
     table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
     table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
     table(RUN, "requests", &["UPDATE", "DELETE"]);
     table("prune", "operations", &["INSERT", "UPDATE"]);
     table("prune", "items", &["INSERT", "UPDATE"]);
+
     let changes = WORK_VERBS
         .iter()
         .chain(&[
@@ -207,12 +219,14 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         ])
         .chain(&REPAIR_VERBS)
         .chain(&DEAD_LETTER_VERBS);
+
     for &verb in changes.clone() {
         table(verb, "operations", &["INSERT", "UPDATE"]);
         table(verb, "items", &["INSERT", "UPDATE"]);
         // A claim is a row lock, and locking requires UPDATE.
         table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
     }
+
     let mut call = |verb: &'static str, names: &[&'static str]| {
         needs.extend(
             names
@@ -220,22 +234,26 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
                 .map(|name| (verb, "function", *name, "EXECUTE")),
         );
     };
+
     for &verb in changes {
         call(
             verb,
             &["append_audit", "append_audit_of_chunk", "leave_undone"],
         );
     }
+
     call("read", &ALIVE);
     call("read", &super::health::FUNCTIONS);
     call(RING, &["ring_doorbells"]);
     call("erase", &["erase_items"]);
     call("prune", &["append_audit", "prune_items"]);
+
     for verb in ["promote", "compensate", "reconcile"] {
         call(
             verb,
             &["move_to_dead_letters", "compute_dead_letter_fingerprint"],
         );
+
         call(
             verb,
             &[
@@ -244,9 +262,11 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             ],
         );
     }
+
     for verb in REPAIR_VERBS {
         call(verb, &["needs_approval", "use_approval"]);
     }
+
     call(
         "audit",
         &[
@@ -257,6 +277,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             "prunes_of",
         ],
     );
+
     call("audit", &["notification_state"]);
     call(
         REQUEST,
@@ -267,6 +288,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             "needs_approval",
         ],
     );
+
     call(APPROVE, &["decide_operation"]);
     call(
         "promote",
@@ -275,11 +297,13 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             "schedule_next_dead_letter_attempt",
         ],
     );
+
     call("retry", &["compute_partition"]);
     call(
         "replay",
         &["compute_partition", "mark_dead_letter_permanently_failed"],
     );
+
     call(
         "replay",
         &[
@@ -288,6 +312,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             "wh_recover_dead_letter",
         ],
     );
+
     call("replay", &["store_inbox_messages"]);
     call(
         "edit",
@@ -298,6 +323,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     call("unhold", &["schedule_next_dead_letter_attempt"]);
     call("retry-by-service", &["schedule_next_dead_letter_attempt"]);
     call("release-cohort", &[RELEASE]);
+
     needs.retain(|(verb, ..)| {
         dead_letters
             || matches!(
@@ -308,6 +334,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
             || FINDING_VERBS.contains(verb)
             || REPAIR_VERBS.contains(verb)
     });
+
     needs
 }
 
@@ -331,6 +358,7 @@ pub fn configured_sql<'a>(
             .chain(saga.steps.as_deref())
             .chain(probes);
         found.extend(queries.map(|sql| (READ, sql)));
+
         for (verb, repair) in [
             ("compensate", &saga.compensate),
             ("complete", &saga.complete),
@@ -338,11 +366,13 @@ pub fn configured_sql<'a>(
             found.extend(repair.as_ref().and_then(sql_of).map(|sql| (verb, sql)));
         }
     }
+
     for invariant in invariants {
         if let Query::Configured(sql) = &invariant.query {
             found.push((READ, sql));
         }
     }
+
     found
 }
 
@@ -370,6 +400,7 @@ pub async fn needed(
         held: model.granted,
     });
     let models: Vec<Privilege> = models.collect();
+
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
     tx.control(doing, "SET LOCAL search_path = pg_catalog")
         .await?;
@@ -389,6 +420,7 @@ pub async fn needed(
         .bind(column(|need| need.3));
     let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
     privileges.extend(models);
+
     if !configured.is_empty() {
         let (verbs, sql): (Vec<String>, Vec<String>) = configured
             .iter()
@@ -397,6 +429,7 @@ pub async fn needed(
         let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
         privileges.extend(tx.rows::<Privilege>(doing, needed).await?);
     }
+
     Ok(privileges)
 }
 
@@ -415,6 +448,7 @@ pub fn grants(privileges: &[Privilege], role: &str, purpose: Purpose) -> String 
             .iter()
             .filter(|privilege| purpose.covers(&privilege.verb)),
     );
+
     needed.iter().fold(
         String::new(),
         |mut statements, (kind, object, privileges)| {
@@ -464,6 +498,7 @@ pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) 
             None => objects.push((kind, privileges, vec![object])),
         }
     }
+
     let role = quoted(role);
     objects
         .into_iter()
@@ -486,11 +521,13 @@ fn by_object<'a>(
             .iter()
             .position(|kind| *kind == one.kind)
             .unwrap_or(KINDS.len() - 1);
+
         objects
             .entry((kind, &one.object))
             .or_default()
             .insert(&one.privilege);
     }
+
     let named = |privileges: BTreeSet<&str>| {
         ORDER
             .into_iter()
@@ -498,6 +535,7 @@ fn by_object<'a>(
             .collect::<Vec<_>>()
             .join(", ")
     };
+
     objects
         .into_iter()
         .map(|((kind, object), privileges)| (KINDS[kind].to_uppercase(), object, named(privileges)))

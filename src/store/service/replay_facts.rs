@@ -136,10 +136,12 @@ pub async fn details(
                 position: row.before_position,
                 was_requeued: row.before_was_requeued,
             });
+
             (id, row.details(before, found.events.get(&id).copied()))
         })
         .collect();
     bodies(tx, found, &mut details).await?;
+
     Ok((
         details,
         odd.into_iter().map(|odd| (odd.id, odd.why)).collect(),
@@ -158,6 +160,7 @@ impl DetailsRow {
                 flags: self.event_flagged.unwrap_or_default(),
                 created_at,
             });
+
         Details {
             body: match self.body.as_str() {
                 "whole" => Body::Whole,
@@ -209,12 +212,14 @@ async fn bodies(
     if lacking.is_empty() {
         return Ok(());
     }
+
     let ask = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", ask).await? {
         if let Some(known) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
             known.body = Body::InEventStore;
         }
     }
+
     Ok(())
 }
 
@@ -283,6 +288,7 @@ pub async fn surroundings(
             .filter(|letter| letter.source_table == table && asked.contains(&letter.dead_letter_id))
             .collect()
     };
+
     let ids = |letters: &[&DeadLetter]| -> Vec<Uuid> {
         letters.iter().map(|letter| letter.dead_letter_id).collect()
     };
@@ -298,6 +304,7 @@ pub async fn surroundings(
             .bind(live.clone())
             .bind(scan)
             .bind(streams.into_iter().collect::<Vec<_>>());
+
         for row in tx.rows::<NeighboursRow>(doing, ask).await? {
             let neighbours = Neighbours {
                 latest_before: row.latest_before,
@@ -309,6 +316,7 @@ pub async fn surroundings(
                 dead_after: row.dead_after,
                 ties_by_id: row.ties_by_id,
             };
+
             let later = LaterMessages {
                 leased: row.leased,
                 held: row.held,
@@ -317,10 +325,12 @@ pub async fn surroundings(
                 version_gone: row.version_gone,
                 ..LaterMessages::default()
             };
+
             known.neighbours.insert(row.dead_letter_id, neighbours);
             known.later.insert(row.dead_letter_id, later);
         }
     }
+
     let perspective = of("wh_perspective_events");
     if !perspective.is_empty() {
         let perspective = ids(&perspective);
@@ -333,6 +343,7 @@ pub async fn surroundings(
             .bind(events)
             .bind(live)
             .bind(tx.capabilities().orders_by_version());
+
         for row in tx.rows::<LaterRow>(doing, ask).await? {
             let later = LaterMessages {
                 leased: row.leased,
@@ -342,6 +353,7 @@ pub async fn surroundings(
             known.later.insert(row.dead_letter_id, later);
         }
     }
+
     Ok(known)
 }
 
@@ -360,6 +372,7 @@ pub async fn habits(
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let ask = statement(HABITS)
         .bind(types.iter().cloned().collect::<Vec<_>>())
         .bind(SAMPLE);
@@ -369,6 +382,7 @@ pub async fn habits(
             .iter()
             .filter(|name| rows.iter().all(|row| row.message_type != **name));
         let ask = statement(PROJECTED).bind(unsampled.cloned().collect::<Vec<_>>());
+
         rows.extend(
             tx.rows::<HabitsRow>("determine which types are events", ask)
                 .await?,
@@ -384,6 +398,7 @@ pub async fn habits(
             },
         )
     };
+
     Ok(rows.into_iter().map(habits).collect())
 }
 
@@ -415,6 +430,7 @@ pub async fn deaths(
             .or_default()
             .push(&candidate.letter);
     }
+
     let messages: Vec<Uuid> = of_message.keys().copied().collect();
     let ask = statement(FORMER_DEATHS)
         .bind(messages)
@@ -427,9 +443,11 @@ pub async fn deaths(
     } else {
         Vec::new()
     };
+
     for death in recorded {
         former.entry(death.message_id).or_default().push(death);
     }
+
     let compared = of_message
         .iter()
         .filter(|(message, letters)| letters.len() > 1 || former.contains_key(message));
@@ -439,6 +457,7 @@ pub async fn deaths(
         .collect();
     let errors = errors(tx, compared).await?;
     let mut counts = BTreeMap::new();
+
     for (message, letters) in of_message {
         let deleted = former.remove(&message).unwrap_or_default();
         for &letter in letters
@@ -458,18 +477,21 @@ pub async fn deaths(
                     && errors.get(&other.dead_letter_id) == error
                     && known
             });
+
             let deleted = deleted.iter().filter(|death| {
                 death.source_table.as_deref() == Some(letter.source_table.as_str())
                     && death.generation.as_deref() == Some(letter.generation.as_str())
                     && Some(&death.error_text.as_deref().map(signature)) == error
                     && known
             });
+
             counts.insert(
                 letter.dead_letter_id,
                 1 + still_there.count() + deleted.count(),
             );
         }
     }
+
     Ok(counts)
 }
 
@@ -498,6 +520,7 @@ async fn errors(
     if ids.is_empty() {
         return Ok(errors);
     }
+
     let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
     tx.each("compare the errors", ask, |row: ErrorText| {
         errors.insert(row.id, row.text.as_deref().map(signature));

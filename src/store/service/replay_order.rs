@@ -99,6 +99,7 @@ pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<St
                 .any(|letter| replay_table(letter) == Some(WorkTable::Inbox)),
         )
         .bind(tx.capabilities().recovery().follows_message);
+
     Some(ask)
 }
 
@@ -111,6 +112,7 @@ pub async fn stream_letters(
     let Some(ask) = ask_stream_letters(tx, letters) else {
         return Ok(Vec::new());
     };
+
     let rows: Vec<StreamLetterRow> = tx
         .rows("look for earlier dead letters in the streams", ask)
         .await?;
@@ -160,5 +162,6 @@ pub async fn later_events(
             },
         )
     };
+
     Ok(rows.into_iter().map(later).collect())
 }

@@ -78,6 +78,7 @@ impl ReplayCandidates {
         let end = self
             .candidates
             .partition_point(|candidate| of(candidate) <= message);
+
         &self.candidates[begin..end]
     }
 }
@@ -107,8 +108,10 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
         (evidence, others) = evidence_here(tx, &letters, &mut found).await?;
         evidence_elsewhere(tx, &others, &letters, &found.events, &mut evidence).await?;
     }
+
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery().follows_message;
+
     // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each
     // other (facts §6.24).
     let work = |letter: &DeadLetter| (letter.source_id, replay_table(letter));
@@ -119,6 +122,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             .or_insert((Instant::NegInfinity, Uuid::nil()));
         *died = (*died).max(letter.chronological_key());
     }
+
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it
         // (facts §6.32).
@@ -128,11 +132,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             && newest
                 .get(&work(&letter))
                 .is_some_and(|(_, id)| *id != letter.dead_letter_id);
+
         let known = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
         let (owner, why) = known.judge(&service);
         found
             .messages
             .insert(letter.dead_letter_id, letter.source_id);
+
         found.candidates.push(Candidate {
             letter: letter.into(),
             owner,
@@ -141,12 +147,14 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             superseded,
         });
     }
+
     found.candidates.sort_by_key(|candidate| {
         (
             candidate.letter.source_id,
             candidate.letter.chronological_key(),
         )
     });
+
     Ok(found)
 }
 
@@ -171,6 +179,7 @@ async fn evidence_here(
         statement(if registers { ASSOCIATED } else { NOTHING }).bind(&ids),
         other_schemas(tx).doing(FIND_OTHERS),
     ];
+
     let doing = "determine which service owns the dead letters";
     let [rows, evicted, associated, others] = tx.batch(doing, questions).await?;
     let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
@@ -180,24 +189,30 @@ async fn evidence_here(
                 .images
                 .insert(row.dead_letter_id, (operation, ordinal));
         }
+
         if let Some(event) = row.event_id {
             found.events.insert(row.dead_letter_id, event);
         }
+
         let mut known = Evidence {
             promoted_in: row.promoted_in,
             mover_here: row.mover_here,
             ..Evidence::default()
         };
+
         if row.deduplicated {
             known
                 .traces_here
                 .push("its id is in the deduplication table");
         }
+
         if row.event_stored {
             known.traces_here.push("its event is in the event store");
         }
+
         evidence.insert(row.dead_letter_id, known);
     }
+
     let evicted: BTreeSet<Uuid> = read_ids(doing, &evicted)?;
     for letter in letters
         .iter()
@@ -208,6 +223,7 @@ async fn evidence_here(
             .or_default()
             .mover_here = true;
     }
+
     for letter in read_ids::<Vec<_>>(doing, &associated)? {
         evidence
             .entry(letter)
@@ -215,6 +231,7 @@ async fn evidence_here(
             .traces_here
             .push("its type is registered for this service");
     }
+
     Ok((evidence, read(FIND_OTHERS, &others)?))
 }
 
@@ -230,10 +247,12 @@ fn other_schemas(tx: &ReadTx<'_>) -> Statement {
         .filter(|service| *service != own)
         .cloned()
         .collect();
+
     let public_may_have_copies = !capabilities.dead_letters_in_public && own != "public";
     if others.is_empty() && !public_may_have_copies {
         return statement(NOTHING);
     }
+
     statement(ELSEWHERE)
         .bind(others)
         .bind(public_may_have_copies)
@@ -271,6 +290,7 @@ async fn evidence_elsewhere(
         if !(schema.dead_letters || schema.service && schema.traces) {
             continue;
         }
+
         let look = statement(LOOK_INTO).bind(schema.schema.clone());
         let before: Path = tx.row("read another service", look).await?;
         look_into(tx, schema, letters, events, evidence).await?;
@@ -308,6 +328,7 @@ async fn look_into(
             )
             .bind(letters.iter().map(inbox).collect::<Vec<_>>())
             .bind(letters.iter().map(event).collect::<Vec<_>>());
+
         for row in tx.rows::<Traces>(doing, ask).await? {
             let known = evidence.entry(row.dead_letter_id).or_default();
             if row.mover {
@@ -318,6 +339,7 @@ async fn look_into(
             }
         }
     }
+
     if schema.dead_letters {
         let ask = statement(COPIES_ELSEWHERE).bind(ids);
         for letter in tx.ids::<Vec<_>>(doing, ask).await? {
@@ -328,5 +350,6 @@ async fn look_into(
                 .push(schema.schema.clone());
         }
     }
+
     Ok(())
 }

@@ -69,6 +69,7 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Re
     if rows.is_empty() {
         return Ok(EvidenceById::new());
     }
+
     let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows
         .iter()
         .map(|(table, id)| (table.wh_name(), *id))
@@ -81,6 +82,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<
     if !tx.can_check(PURGE_MARKERS) {
         return Ok(BTreeMap::new());
     }
+
     let ask = statement(PURGED).bind(streams);
     Ok(tx
         .rows::<(Uuid, Instant)>("look for purged streams", ask)
@@ -100,14 +102,17 @@ async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
         "wh_receptor_handled_coverage",
         "wh_perspective_applied",
     ];
+
     for table in tables {
         tx.can_check(table);
     }
+
     let knows_archive =
         tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
     let rows: Vec<EvidenceRow> = tx
         .rows("check whether the messages may run again", ask)
         .await?;
+
     Ok(rows
         .into_iter()
         .map(|row| (row.id, row.evidence(knows_archive)))
@@ -142,6 +147,7 @@ impl EvidenceRow {
             }),
             _ => None,
         };
+
         Evidence {
             table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
             is_event: self.is_event,

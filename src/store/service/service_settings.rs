@@ -36,6 +36,7 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let Some(Setting { value }) = setting else {
         return Ok(days(STUCK_INBOX_RETENTION_DAYS));
     };
+
     value.trim().parse().map(days).map_err(|_| {
         Error::config(format!(
             "cannot determine when the service deletes inbox rows: its setting {INBOX_RETENTION} \

@@ -23,11 +23,13 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         }
         None => table(name),
     };
+
     // Only statements that ask for the column pay for planning its lookup.
     let inbox = |rows: String| {
         if !statement.contains("is_unstored") {
             return rows;
         }
+
         let is_unstored = if schema.has_inbox_chain() {
             one_line(IS_UNSTORED)
         } else {
@@ -181,8 +183,10 @@ pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<
             Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
             None => fitted.push_str(piece),
         }
+
         names_relation = matches!(word, "FROM" | "JOIN");
     }
+
     fitted
 }
 
@@ -198,11 +202,13 @@ fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
     if lacking.is_empty() {
         return table.to_owned();
     }
+
     // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
     let present = schema
         .columns(table)
         .filter(|column| statement.contains(column))
         .map(quoted);
+
     format!(
         "(SELECT {} FROM {table})",
         present.chain(lacking).collect::<Vec<_>>().join(", ")

@@ -57,6 +57,7 @@ pub async fn candidates(
         IdSpace::Findings if tx.capabilities().findings => FINDINGS,
         IdSpace::Operations | IdSpace::Findings => return Ok(Some(Vec::new())),
     };
+
     let search = statement(query)
         .bind(short.patterns().to_vec())
         .bind(MAX_CANDIDATES as i64);

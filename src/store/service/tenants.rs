@@ -55,6 +55,7 @@ pub async fn count(
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx))
         .bind(None::<Vec<Uuid>>);
+
     tx.each("count the dead letters by tenant", count, |row: Row| {
         let Row {
             tenant: key,
@@ -63,6 +64,7 @@ pub async fn count(
             newest,
             ..
         } = row;
+
         take(Group {
             key,
             count,
@@ -79,6 +81,7 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
     if letters.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let doing = "look for the tenants";
     let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
     let rows: Vec<Row> = tx.rows(doing, look).await?;

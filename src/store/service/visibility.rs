@@ -69,11 +69,13 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
     if !tx.capabilities().dead_letters() {
         return Ok(None);
     }
+
     let rows = tx.rows_within::<(String,)>(
         Some(limit),
         "look for invalid text",
         statement(INVALID_TEXT),
     );
+
     Ok(rows
         .await?
         .map(|rows| rows.into_iter().map(|(name,)| name).collect()))
@@ -95,6 +97,7 @@ impl Store {
         if rows.is_empty() {
             return error;
         }
+
         error
             .hint(format!(
                 "these rows have text that is not valid UTF-8: {}",

@@ -16,6 +16,7 @@ async fn deploy(from: Era, to: Era) -> String {
         .expect_status(0)
         .stdout;
     let upgrade = upgrade(from.shape(), to.shape());
+
     // If the deploy deadlocks with a chunk, the chunk is the one that gives way.
     let patience = "SET lock_timeout = '60s'; SET deadlock_timeout = '60s'";
     format!("{patience}; SET search_path = orders_svc, public; {upgrade}{grants}")
@@ -40,10 +41,12 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::C).await;
     let deploy = deploy(Era::C, Era::D).await;
     fill(&db, 50).await;
+
     for _ in 0..30 {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
             .await;
     }
+
     let operation = plan(&db);
     let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
     while db
@@ -54,13 +57,16 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     db.execute(&deploy).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [80, 80, 0, 0, 0]);
+
     // Rows have their state row whether they were inserted before or after the deploy.
     let inbox: i64 = db.scalar("SELECT count(*) FROM wh_inbox").await;
     let states: i64 = db.scalar("SELECT count(*) FROM wh_inbox_state").await;
     assert_eq!((inbox, states), (30, 30));
+
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 80).await;
 }
@@ -70,24 +76,29 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::D).await;
     let deploy = deploy(Era::D, Era::EPlus).await;
     fill(&db, 50).await;
+
     let operation = plan(&db);
     let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
     while state(&db).await.1 < 20 {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     db.execute(&deploy).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
     assert_eq!(state(&db).await, (50, 50));
+
     let linked = "SELECT count(*)
                     FROM wh_outbox JOIN wh_dead_letters
                     ON dead_letter_id = recovered_from_dead_letter_id
                   WHERE recovery_status = 1";
     let linked: i64 = db.scalar(linked).await;
     assert!((1..=30).contains(&linked), "{linked} after the deploy");
+
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 50).await;
+
     // One operation, whose items were requeued in two ways.
     program(&db, &["operation", "undo", &operation, "--yes"])
         .run()
@@ -102,6 +113,7 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
     let operation = plan(&db);
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN event_data TO payload")
         .await;
+
     let stopped = resume(&db, &operation).run().expect_status(7);
     assert!(
         stopped.stderr.contains("operation resume"),
@@ -109,12 +121,14 @@ async fn an_unmappable_schema_stops_the_run_between_chunks() {
         stopped.stderr
     );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN payload TO event_data")
         .await;
     assert_eq!(
         totals(&resume(&db, &operation).run().expect_status(0)),
         [40, 40, 0, 0, 0]
     );
+
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 40).await;
     program(&db, &["operation", "cancel", &operation])

@@ -20,6 +20,7 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     db.execute("UPDATE wh_dead_letters SET source_table = 'wh_inbox' WHERE source_id::text < '4'")
         .await;
     db.execute("DELETE FROM whizbang_operator.policy").await;
+
     let operation = plan(&db);
     let resume = || {
         program(
@@ -27,6 +28,7 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
             &["operation", "resume", &operation, "--yes", "--chunk", "100"],
         )
     };
+
     let mut killed = 0;
     for nth in 0..60_u64 {
         let running = resume().spawn();
@@ -37,10 +39,12 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
             break;
         }
     }
+
     let shown = totals(&program_show(&db, &operation));
     assert_eq!(killed, 20, "{shown:?}");
     assert_eq!(shown[0], shown[1..].iter().sum::<u64>());
     assert!(shown[4] > 0, "nothing was left to do: {shown:?}");
+
     let listed = Whizbang::new(&db)
         .args(["operation", "list"])
         .run()
@@ -49,18 +53,22 @@ async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
         .args(["undo", "--reason", "r", "--yes"])
         .run()
         .expect_status(6);
+
     // Which command goes on with it depends on whether a chunk was committed.
     for next in [listed, undone] {
         assert!(next.stderr.contains(&operation), "{}", next.stderr);
     }
+
     assert_eq!(
         totals(&resume().run().expect_status(0)),
         [10_000, 10_000, 0, 0, 0]
     );
+
     let inbox: i64 = db
         .scalar("SELECT count(*) FROM wh_inbox JOIN wh_inbox_state USING (message_id)")
         .await;
     let (outbox, recovered) = state(&db).await;
     assert_eq!((outbox + inbox, recovered), (MESSAGES, MESSAGES));
+
     record_is_whole(&db, MESSAGES).await;
 }

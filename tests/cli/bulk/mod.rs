@@ -125,6 +125,7 @@ async fn record_is_whole(db: &TestDatabase, items: i64) {
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     let recorded: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.items")
         .await;
@@ -143,6 +144,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     fill(&db, 130).await;
     db.insert(DeadLetter::outbox().message_type("Other.Placed"))
         .await;
+
     let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
     assert_eq!(
         (
@@ -164,6 +166,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
         .expect_status(0);
     assert_eq!(totals(&done), [130, 130, 0, 0, 0]);
     assert_eq!(state(&db).await, (130, 130));
+
     record_is_whole(&db, 130).await;
     let operation: (String, i32) = (
         db.scalar("SELECT state FROM whizbang_operator.operations")
@@ -172,12 +175,14 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
             .await,
     );
     assert_eq!(operation, ("settled".to_owned(), 3));
+
     // One link for the plan, and one per chunk.
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit")
             .await,
         4
     );
+
     // Per stream in the order of the messages.
     let place = if db.era() == Era::EPlus {
         "emission_position"
@@ -200,11 +205,13 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
             .as_str()
             .unwrap()
             .to_owned();
+
         db.scalar(&format!(
             "SELECT chunks FROM whizbang_operator.operations WHERE operation_id = '{id}'"
         ))
         .await
     };
+
     let later = [
         "dlq",
         "retry-by-service",
@@ -220,6 +227,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         chunks(&program(&db, &later).run().expect_status(0)).await,
         2
     );
+
     let indexed: bool = db
         .scalar("SELECT to_regclass('idx_outbox_stream_run') IS NOT NULL")
         .await;
@@ -227,6 +235,7 @@ async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
         .run()
         .expect_status(0);
     assert_eq!(chunks(&done).await, if indexed { 2 } else { 1 });
+
     // A paced run checks often.
     fill(&db, 510).await;
     let given = [
@@ -254,6 +263,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     fill(&db, 30).await;
     let operation = plan(&db);
     assert_eq!(state(&db).await, (0, 0));
+
     // A message that dies after planning is not included.
     db.insert(DeadLetter::outbox().message_type("Bulk.Placed"))
         .await;
@@ -267,6 +277,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     let applied = program(&db, &apply).run().expect_status(0);
     assert_eq!(totals(&applied), [30, 30, 0, 0, 0]);
     assert_eq!(state(&db).await, (30, 30));
+
     let by: String = db
         .scalar(
             "SELECT body::jsonb #>> '{by,actor}' \
@@ -274,6 +285,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
         )
         .await;
     assert_eq!(by, "bea");
+
     record_is_whole(&db, 30).await;
     program(&db, &apply).run().expect_status(6);
 }
@@ -285,6 +297,7 @@ async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
         let whizbang =
             Whizbang::new(&db).args(["operation", verb, &operation, "--yes", "-o", "json"]);
         assert_eq!(totals(&whizbang.run().expect_status(0))[1], done);
+
         let why: String = db
             .scalar(
                 "SELECT body::jsonb #>> '{by,reason}' \
@@ -302,11 +315,14 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
         .run()
         .expect_status(0);
     assert_eq!(totals(&cancelled), [12, 0, 12, 0, 0]);
+
     program(&db, &["operation", "apply", &operation, "--yes"])
         .run()
         .expect_status(6);
     assert_eq!(state(&db).await, (0, 0));
+
     record_is_whole(&db, 12).await;
+
     // Nor is a work row said to be a dead letter.
     db.insert(Row::outbox().message_type("Bulk.Waits")).await;
     let park = program(&db, &["park", "--type", "Bulk.Waits", "--plan-only"])
@@ -316,6 +332,7 @@ async fn cancelled_items_are_not_applied(db: TestDatabase) {
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
+
     let letters = "SELECT count(dead_letter_id) FROM whizbang_operator.items WHERE operation_id";
     assert_eq!(
         db.scalar::<i64>(&format!("{letters} = '{operation}'"))
@@ -339,23 +356,30 @@ async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
         let running = resume(&db, &operation).spawn();
         tokio::time::sleep(Duration::from_millis(wait)).await;
         running.signal(Signal::SIGKILL);
+
         let output = Running::wait(running);
         killed += i32::from(output.status == -9);
+
         // Whatever was committed adds up, at any time.
         let (waiting, recovered) = state(&db).await;
         assert_eq!(waiting, recovered);
     }
+
     assert!(killed > 0, "nothing was killed");
+
     let shown = program_show(&db, &operation);
     let [matched, done, skipped, failed, pending] = totals(&shown);
     assert_eq!(matched, done + skipped + failed + pending);
+
     if pending > 0 {
         assert_eq!(
             totals(&resume(&db, &operation).run().expect_status(0)),
             [200, 200, 0, 0, 0]
         );
     }
+
     assert_eq!(state(&db).await, (200, 200));
+
     record_is_whole(&db, 200).await;
 }
 
@@ -373,18 +397,22 @@ async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestData
         resume(&db, &operation).spawn(),
         resume(&db, &operation).spawn(),
     ];
+
     for run in runs {
         let output = run.wait();
         // A process that arrives too late reports that the operation has ended.
         assert!(matches!(output.status, 0 | 6), "{}", output.stderr);
     }
+
     assert_eq!(totals(&program_show(&db, &operation)), [200, 200, 0, 0, 0]);
     assert_eq!(state(&db).await, (200, 200));
+
     record_is_whole(&db, 200).await;
 }
 
 async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     fill(&db, 20).await;
+
     // One is back already, one has no body.
     let back: uuid::Uuid = db
         .scalar("SELECT source_id FROM wh_dead_letters ORDER BY source_id LIMIT 1")
@@ -395,10 +423,12 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
          WHERE source_id = (SELECT max(source_id::text)::uuid FROM wh_dead_letters)",
     )
     .await;
+
     let done = replay(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [20, 18, 2, 0, 0]);
+
     let codes: Vec<Value> = done.json()["data"]
         .as_array()
         .unwrap()
@@ -410,6 +440,7 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
         2,
         "{codes:?}"
     );
+
     record_is_whole(&db, 20).await;
 }
 
@@ -418,6 +449,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     fill(&db, 101).await;
     let refused = replay(&db, &["--yes"]).run().expect_status(2);
     assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
+
     for flags in [&[][..], &["--max-items", "101"]] {
         let dry = replay(&db, &[&["--dry-run"], flags].concat())
             .run()
@@ -430,6 +462,7 @@ async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
         );
         screens.add_text(&format!("with {flags:?}"), needed);
     }
+
     replay(&db, &["--yes", "--expect", "100"])
         .run()
         .expect_status(6);
@@ -462,10 +495,12 @@ async fn a_selection_that_finds_nothing_leaves_no_record(db: TestDatabase) {
             Value::Null,
             "{mode:?}"
         );
+
         replay(&db, &[mode, &["--fail-if-empty"]].concat())
             .run()
             .expect_status(4);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -480,6 +515,7 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
         &OVERRIDES[..],
     ]
     .concat();
+
     for (answer, status, moved) in [("n", 5, 0), ("y", 0, 3)] {
         let mut terminal = Whizbang::new(&db)
             .args(words.iter().copied())
@@ -487,14 +523,17 @@ async fn a_person_sees_the_plan_and_may_decline(db: TestDatabase) {
         terminal.expect("3 matched, 3 can be replayed");
         terminal.expect("replay 3 of 3?");
         terminal.send(&format!("{answer}\r"));
+
         let output = terminal.finish();
         assert_eq!(output.status, status, "{}", output.stdout);
         assert_eq!(state(&db).await, (moved, moved));
     }
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
         .expect_status(0);
+
     let states: String = db
         .scalar(
             "SELECT string_agg(state, ' ' ORDER BY started_at) FROM whizbang_operator.operations",
@@ -508,6 +547,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
     replay(&db, &["--yes", "--chunk", "10"])
         .run()
         .expect_status(0);
+
     let changes = [
         "UPDATE whizbang_operator.items SET message = 'nothing' WHERE chunk = 10 AND ordinal = 15",
         "DELETE FROM whizbang_operator.items WHERE chunk = 0",
@@ -515,6 +555,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
         "INSERT INTO whizbang_operator.items (operation_id, ordinal, named, result)
          SELECT operation_id, 99, '', 'done' FROM whizbang_operator.operations",
     ];
+
     for change in changes {
         // An operator's role cannot: the triggers refuse.
         let refused = sqlx::raw_sql(change)
@@ -526,6 +567,7 @@ async fn what_a_chunk_recorded_cannot_be_changed_unnoticed(db: TestDatabase) {
             "{change}: {refused}"
         );
     }
+
     let disabled = "SET session_replication_role = replica";
     db.execute(&format!("{disabled}; {}", changes[0])).await;
     Whizbang::new(&db)
@@ -542,12 +584,14 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
              FROM wh_dead_letters",
         )
         .await;
+
     let words = [&["replay", "-", "--chunk", "10"], &OVERRIDES[..]].concat();
     program(&db, &[&words[..], &["--yes", "--max-items", "24"]].concat())
         .stdin(&*ids)
         .run()
         .expect_status(6);
     assert_eq!(state(&db).await, (0, 0));
+
     let planned = program(&db, &[&words[..], &["--plan-only"]].concat())
         .stdin(&*ids)
         .run()
@@ -559,12 +603,14 @@ async fn ids_beyond_a_chunk_are_one_operation(db: TestDatabase) {
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
+
     let done = program(&db, &[&words[..], &["--yes"]].concat())
         .stdin(ids)
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [25, 25, 0, 0, 0]);
     assert_eq!(state(&db).await, (25, 25));
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -577,6 +623,7 @@ async fn what_a_selection_changed_is_taken_back_by_the_printed_command(db: TestD
         .run()
         .expect_status(0);
     assert_eq!(state(&db).await, (101, 101));
+
     program(&db, &done.undo_command())
         .args(["--yes"])
         .run()
@@ -592,6 +639,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
         ))
         .await
     };
+
     let decisions: [(&[&str], &str); 5] = [
         (
             &["hold"],
@@ -613,18 +661,21 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
             "recovery_status = 2 AND operator_disposition = 0",
         ),
     ];
+
     for (nth, (verb, after)) in decisions.into_iter().enumerate() {
         let words = [&["dlq"], verb, &["--type", "Bulk.*"]].concat();
         program(&db, &[&words[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
         assert_eq!(decided(after).await, 0, "{verb:?}");
+
         let done = if nth % 2 == 0 {
             // The plan's options hold, whoever applies it.
             let plan = program(&db, &[&words[..], &["--plan-only"]].concat())
                 .run()
                 .expect_status(0);
             let operation = summary(&plan)["operation_id"].as_str().unwrap().to_owned();
+
             program(
                 &db,
                 &[
@@ -649,10 +700,12 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
         );
         assert_eq!(decided(after).await, 12, "{verb:?}");
     }
+
     assert_eq!(
         decided("operator_notes LIKE '%bea: hold: the broker is back%'").await,
         12
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -677,6 +730,7 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
          WHERE one.dead_letter_id = d.dead_letter_id"
     ))
     .await;
+
     let seen = db
         .insert(
             DeadLetter::inbox()
@@ -684,9 +738,11 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
                 .generation("old"),
         )
         .await;
+
     let newest = "UPDATE wh_dead_letters SET dead_letter_id = \
                   'ffffffff-ffff-7fff-bfff-ffffffffffff' WHERE generation = 'new'";
     db.execute(newest).await;
+
     let observed = db.era() != Era::B;
     if observed {
         let message: uuid::Uuid = db
@@ -696,8 +752,10 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
             .await;
         db.insert(Row::deduplication(message, 4)).await;
     }
+
     let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
     screens.add_text("plan", warnings_and_objections(&plan));
+
     // Items that a flag allows are still counted.
     db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'")
         .await;
@@ -732,6 +790,7 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
              WHEN ((NEW.body::jsonb ->> 'chunk')::int >= 2) EXECUTE FUNCTION public.full()",
     )
     .await;
+
     // A rate keeps the chunks on one connection, and so in their order.
     let stopped = replay(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"])
         .run()

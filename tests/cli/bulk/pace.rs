@@ -70,6 +70,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         "--stop-on-refailure",
         "20%",
     ];
+
     let fails_a_third = |nth| {
         if nth % 3 == 0 {
             Step::Failed("the fix is not there".to_owned())
@@ -85,6 +86,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         "{}",
         output.stderr
     );
+
     let operation = summary(&output)["operation_id"]
         .as_str()
         .unwrap()
@@ -96,17 +98,21 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
         "{}",
         output.stderr
     );
+
     // The canary stays with the operation. Resuming implies a fix, which other messages have to
     // prove.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
     let time_passes = "DELETE FROM wh_service_instances; \
                        UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
     db.execute(time_passes).await;
+
     let (again, _) = work(&db, resume(), |_| Step::Failed("nor here".to_owned())).await;
     assert_eq!(totals(&again.expect_status(3)), [60, 24, 0, 0, 36]);
+
     db.execute(time_passes).await;
     let (rest, _) = work(&db, resume(), |_| Step::Done).await;
     assert_eq!(totals(&rest.expect_status(0)), [60, 60, 0, 0, 0]);
+
     record_is_whole(&db, 60).await;
 }
 
@@ -126,6 +132,7 @@ async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
     let output = output.expect_status(0);
     assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
     screens.add_text("canary", lines_with(&output.stderr, "canary"));
+
     record_is_whole(&db, 60).await;
 }
 
@@ -151,9 +158,11 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
                ORDER BY stream_id, source_id LIMIT 2)",
     )
     .await;
+
     replay(&db, &["--yes", "--canary", "6", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
+
     let streams: i64 = db
         .scalar("SELECT count(DISTINCT stream_id) FROM wh_outbox")
         .await;
@@ -164,6 +173,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
         )
         .await;
     assert_eq!((streams, rare), (6, 2));
+
     // Each is the first of its stream.
     let overtaken: i64 = db
         .scalar(
@@ -177,6 +187,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
 async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     let mut screens = Screens::new();
     fill(&db, 60).await;
+
     // The first of every stream cannot be put back.
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
@@ -184,11 +195,13 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
            ORDER BY stream_id, source_id)",
     )
     .await;
+
     let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"])
         .run()
         .expect_status(3);
     screens.add_text("canary", lines_with(&output.stderr, "canary"));
     assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -218,6 +231,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
             .unwrap()
             .to_owned();
         let all = summary(&planned)["matched"].as_u64().unwrap();
+
         let wait_for_enter = |verb| {
             let words = [
                 "operation",
@@ -229,9 +243,11 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
                 "--canary-wait",
                 "1s",
             ];
+
             program(&db, &words).run().expect_status(3)
         };
         assert_eq!(totals(&wait_for_enter("apply")), [all, 5, 0, 0, all - 5]);
+
         // A second canary, made of messages that were not in the first.
         let more = wait_for_enter("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
@@ -239,10 +255,12 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
             "how to continue",
             lines_with(&more.stderr, "whizbang operation resume"),
         );
+
         program(&db, &["operation", "cancel", &operation])
             .run()
             .expect_status(0);
     }
+
     program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"])
         .run()
         .expect_status(2);
@@ -267,6 +285,7 @@ async fn a_canary_holds_back_ids_as_it_does_what_a_filter_finds(db: TestDatabase
             "1s",
         ],
     );
+
     let output = replay
         .args(OVERRIDES)
         .stdin(all_ids(&db).await)
@@ -295,17 +314,21 @@ async fn a_rate_is_kept(db: TestDatabase) {
 async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     fill(&db, 30).await;
     let mut run = replay(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
+
     // Two chunks, and then nothing until there is room.
     while state(&db).await.0 < 12 {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     tokio::time::sleep(Duration::from_millis(1_200)).await;
     assert_eq!(state(&db).await, (12, 12));
+
     while run.is_running() {
         db.execute("DELETE FROM wh_outbox").await;
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+
     let output = run.wait().expect_status(0);
     assert_eq!(totals(&output), [30, 30, 0, 0, 0]);
     assert!(output.stderr.contains("paused"), "{}", output.stderr);
@@ -313,6 +336,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
 
 async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     fill(&db, 40).await;
+
     // Items refused at planning time do not count as drift.
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 2, operator_disposition = 2
@@ -320,6 +344,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
          (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 10)",
     )
     .await;
+
     let operation = plan(&db);
     let other = plan(&db);
     db.execute(
@@ -327,6 +352,7 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
          (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id DESC LIMIT 20)",
     )
     .await;
+
     let apply = |operation: &str, most: &str| {
         program(
             &db,
@@ -345,8 +371,10 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     let stopped = apply(&operation, "5%").run().expect_status(3);
     assert!(stopped.stderr.contains("--max-drift"), "{}", stopped.stderr);
     assert!(totals(&stopped)[4] > 0);
+
     let rest = apply(&other, "90%").run().expect_status(3);
     assert_eq!(totals(&rest)[4], 0);
+
     // Resuming accepts the drift so far.
     let on = apply(&operation, "5%").run();
     assert!(totals(&on)[4] < totals(&stopped)[4], "{}", on.stderr);
@@ -377,15 +405,18 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
             .stdin(ids.clone())
             .run()
     };
+
     for selection in [&["--all"][..], &["-", "--chunk", "2000"]] {
         let refused = run(selection).expect_status(2);
         assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
         0
     );
+
     db.execute("DELETE FROM whizbang_operator.policy").await;
     run(&[
         "--all",
@@ -397,11 +428,13 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
         "--allow-lossy",
     ])
     .expect_status(3);
+
     assert_eq!(state(&db).await, (3, 3));
 }
 
 async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     fill(&db, 6).await;
+
     // Where a dead letter stays linked to its message, only the service puts inbox messages back.
     let linked = db.era() == Era::EPlus;
     let count = if linked { 6 } else { 7 };
@@ -409,13 +442,16 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed"))
             .await;
     }
+
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     assert_eq!(totals(&done)[1], count);
+
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let mut worker = Worker::start(&db).await;
     let ids: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY message_id) FROM wh_outbox")
         .await;
+
     for (nth, id) in ids.iter().enumerate() {
         match nth {
             0 => {
@@ -453,6 +489,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
             _ => {}
         }
     }
+
     // Somebody handles other types, and nobody this one.
     db.execute(
         "INSERT INTO wh_message_associations (message_type, association_type, target_name,
@@ -460,6 +497,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
          VALUES ('Other', 'receptor', 'OtherHandler', 'orders')",
     )
     .await;
+
     db.execute("DELETE FROM wh_inbox").await;
     let show = |args: &[&str]| outcomes(&db, &operation, args);
     let data = show(&[]).json()["data"].as_array().unwrap().clone();
@@ -473,6 +511,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
             )
         })
         .collect();
+
     let mut expected = vec![
         ("dead-again", Some("dead-letter"), 1),
         ("failing", Some("row"), 1),
@@ -480,21 +519,26 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
         ("waiting", Some("row"), 1),
         ("processed", Some("row"), 1),
     ];
+
     if linked {
         expected.push(("settled", Some("dead-letter"), 1));
     } else {
         expected.extend([("settled", None, 1), ("processed", Some("event"), 1)]);
     }
+
     assert_eq!(told.len(), expected.len(), "{told:?}");
+
     for one in expected {
         assert!(told.contains(&one), "{one:?} in {told:?}");
     }
+
     assert_eq!(data[0]["error"], "System.IO.IOException: again");
     assert_ne!(data[0]["dead_letter_id"], Value::Null);
     assert_eq!(
         show(&["--each"]).json()["data"].as_array().unwrap().len(),
         usize::try_from(count).unwrap()
     );
+
     // After a second replay the message is waiting again, with another incarnation in between.
     let letter = data[0]["dead_letter_id"].as_str().unwrap();
     program(
@@ -511,6 +555,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     )
     .run()
     .expect_status(0);
+
     let again = show(&["--each"]);
     let rows = again.json()["data"].as_array().unwrap().clone();
     let first = rows
@@ -536,6 +581,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
             .stderr
     };
     screens.add_text("show while they wait", told("show", 0));
+
     let mut worker = Worker::start(&db).await;
     let mut kept = None;
     let handle = |id| {
@@ -546,11 +592,13 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
         }
     };
     worker.round(WorkTable::Outbox, handle).await;
+
     let again = Some("System.IO.IOException: the disk is full");
     let letter = worker
         .dead_letter(WorkTable::Outbox, kept.unwrap(), again)
         .await
         .unwrap();
+
     for (verb, status) in [("show", 0), ("watch", 3)] {
         let told = told(verb, status);
         screens.add_text(verb, &told);
@@ -575,10 +623,12 @@ async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase
     ]);
     let short = Whizbang::new(&db).args(["operation", "watch", &operation, "--timeout", "300ms"]);
     short.run().expect_status(10);
+
     let watching = watch.spawn();
     program(&db, &["operation", "apply", &operation, "--yes"])
         .run()
         .expect_status(0);
+
     let (output, ran) = work(&db, watching, |_| Step::Done).await;
     assert_eq!(
         (ran, summary(&output.expect_status(0))["settled"].as_u64()),

@@ -49,6 +49,7 @@ fn server_refused(output: &crate::support::command::Output) -> u64 {
             .contains("not this one"),
         "{json}"
     );
+
     refused[0]["count"].as_u64().unwrap()
 }
 
@@ -62,12 +63,14 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
         &format!("OLD.dead_letter_id = '{letter}'"),
     )
     .await;
+
     let decisions: [&[&str]; 4] = [
         &["hold"],
         &["unhold", "--assume-own"],
         &["retry-by-service", "--at", "+1h", "--assume-own"],
         &["give-up"],
     ];
+
     for verb in decisions {
         let words = [
             &["dlq"],
@@ -76,6 +79,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
         ]
         .concat();
         let done = program(&db, &words).run();
+
         if verb[0] == "unhold" {
             // It was never held, so `unhold` ignores it.
             assert_eq!(totals(&done.expect_status(0)), [11, 11, 0, 0, 0]);
@@ -85,10 +89,12 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
             assert_eq!(server_refused(&done), 1, "{verb:?}");
         }
     }
+
     let left: i64 = db
         .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 4")
         .await;
     assert_eq!(left, 1);
+
     crate::support::command::Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -105,9 +111,11 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
         &format!("NEW.message_id = '{message}'"),
     )
     .await;
+
     // A dry run makes the change and rolls it back, so it sees the refusal too.
     let dry = replay(&db, &["--dry-run"]).run().expect_status(0).json();
     assert_eq!(dry["summary"]["ready"], 14, "{dry}");
+
     let objection = dry["data"]
         .as_array()
         .unwrap()
@@ -122,12 +130,14 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
             && objection["count"] == 1
     );
     assert_eq!(state(&db).await, (0, 0));
+
     let done = replay(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
+
     record_is_whole(&db, 15).await;
     db.execute("DROP TRIGGER refuse ON wh_outbox").await;
     let rest = program(
@@ -151,12 +161,14 @@ async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: T
         &format!("OLD.dead_letter_id = '{letter}'"),
     )
     .await;
+
     let done = replay(&db, &["--yes", "--chunk", "5"])
         .run()
         .expect_status(3);
     assert_eq!(totals(&done), [15, 14, 0, 1, 0]);
     assert_eq!(server_refused(&done), 1);
     assert_eq!(state(&db).await, (14, 14));
+
     record_is_whole(&db, 15).await;
     let befores: i64 = db
         .scalar("SELECT count(before) FROM whizbang_operator.items")

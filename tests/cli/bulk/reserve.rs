@@ -20,6 +20,7 @@ async fn planned(db: &TestDatabase) -> String {
         .expect_status(0);
     let not_held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
     assert_eq!(db.scalar::<i64>(not_held).await, 0);
+
     summary(&planned)["operation_id"]
         .as_str()
         .unwrap()
@@ -42,12 +43,15 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
         .await;
     assert!(worker.recover_due(100).await.is_empty());
     assert!(worker.claim(WorkTable::Outbox).await.is_empty());
+
     let done = resume(&db, &operation).run().expect_status(0);
     assert_eq!(
         (totals(&done), state(&db).await),
         ([40, 40, 0, 0, 0], (40, 40))
     );
+
     record_is_whole(&db, 40).await;
+
     // The record has them as they were before.
     let before: i64 = db
         .scalar(
@@ -55,6 +59,7 @@ async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabas
              WHERE before ->> 'recovery_status' = '0' AND before ->> 'operator_notes' IS NULL",
         )
         .await;
+
     assert_eq!(before, 40);
 }
 
@@ -65,13 +70,16 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
          next_recovery_at = now() + interval '1 hour'",
     )
     .await;
+
     let before = letters(&db).await;
     let operation = planned(&db).await;
     assert_ne!(letters(&db).await, before);
+
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
     assert_eq!(letters(&db).await, before);
+
     record_is_whole(&db, 40).await;
 }
 
@@ -87,6 +95,7 @@ async fn a_later_decision_is_kept(db: TestDatabase) {
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
+
     let given_up: i64 = db
         .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4")
         .await;
@@ -94,6 +103,7 @@ async fn a_later_decision_is_kept(db: TestDatabase) {
         .scalar("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 0")
         .await;
     assert_eq!((given_up, pending), (1, 3));
+
     program(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"])
         .run()
         .expect_status(2);
@@ -103,6 +113,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     fill(&db, 3).await;
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'")
         .await;
+
     let operation = planned(&db).await;
     let ids: Vec<uuid::Uuid> = db
         .scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters")
@@ -110,6 +121,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"])
         .run()
         .expect_status(0);
+
     program(
         &db,
         &[
@@ -122,9 +134,11 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     )
     .run()
     .expect_status(0);
+
     program(&db, &["operation", "cancel", &operation])
         .run()
         .expect_status(0);
+
     let states: String = db
         .scalar(
             "SELECT string_agg(recovery_status || ' ' || operator_disposition || ' '
@@ -143,12 +157,14 @@ async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     fill(&db, 4).await;
     let before = letters(&db).await;
     let operation = planned(&db).await;
+
     // They are back by other means.
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)
          SELECT source_id, 'Back', '{}', '{}' FROM wh_dead_letters",
     )
     .await;
+
     let done = resume(&db, &operation).run().expect_status(6);
     assert_eq!(totals(&done), [4, 0, 4, 0, 0]);
     assert_eq!(letters(&db).await, before);

@@ -35,9 +35,11 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         "-2h",
     ))
     .await;
+
     let open = db.insert(outbox().source(message).at("-1h")).await;
     db.insert(recovered(outbox().source(settled).at("-3h"), "-2h"))
         .await;
+
     let dry = replay(&db, &["--dry-run", "--max-items", "2"])
         .run()
         .expect_status(0);
@@ -46,6 +48,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         1,
         "not even --again replays a recovered one"
     );
+
     let words = [
         "replay",
         "--type",
@@ -60,6 +63,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
         totals(&program(&db, &words).run().expect_status(0)),
         [1, 1, 0, 0, 0]
     );
+
     let status: i32 = db
         .scalar(&format!(
             "SELECT recovery_status FROM wh_dead_letters WHERE dead_letter_id = '{open}'"
@@ -85,6 +89,7 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
             .column("recovered_at", crate::support::row::time("-2h"));
         db.insert(settled.generation("1.0").at("-3h")).await;
         db.insert(letter().at("-1h")).await;
+
         let id = message.to_string();
         let list = ["dlq", "list", "--type", kind, "-o", "json"];
         let listed = Whizbang::new(&db).args(list).run().expect_status(0);
@@ -112,6 +117,7 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
             totals(&program(&db, &words).run().expect_status(0)),
             [1, 1, 0, 0, 0]
         );
+
         let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
         assert_eq!(db.scalar::<i64>(&back).await, 1);
     }
@@ -125,11 +131,13 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
             .args(["--reason", "r", "--yes", "-vv"])
             .run();
         let told = output.expect_status(0).stderr;
+
         told.lines()
             .filter(|line| line.contains("elapsed="))
             .map(str::to_owned)
             .collect()
     };
+
     db.insert(Row::outbox().message_type("Bulk.Placed")).await;
     let other = db.insert(Row::outbox()).await.to_string();
     let by_id = statements(&["park", &other]);
@@ -139,10 +147,12 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
         by_filter.len() <= by_id.len() + 3,
         "{by_filter:#?} by id {by_id:#?}"
     );
+
     let records: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await;
     assert_eq!(records, 2);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -159,16 +169,19 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             DeadLetter::outbox(),
             DeadLetter::outbox(),
         ];
+
         let mut ids = Vec::new();
         for letter in letters {
             ids.push(db.insert(letter.message_type(name)).await.to_string());
         }
+
         let mut words = vec!["replay"];
         if by_id {
             words.extend(ids.iter().map(String::as_str));
         } else {
             words.extend(["--type", name]);
         }
+
         let dry = program(&db, &[&words[..], &["--dry-run"]].concat())
             .run()
             .expect_status(0);
@@ -178,6 +191,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             (&json!(4), &json!(2)),
             "{name}"
         );
+
         for answer in ["n", "y"] {
             let program = Whizbang::new(&db)
                 .args(words.iter().copied())
@@ -185,11 +199,13 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
             let mut terminal = program.spawn_on_terminal();
             terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
             terminal.expect("replay 2 of 4?");
+
             if answer == "n" {
                 terminal.send("n\r");
                 terminal.finish().expect_status(5);
                 continue;
             }
+
             terminal.send("y\r");
             terminal.finish().expect_status(3);
             let recorded: Vec<i64> = db
@@ -211,6 +227,7 @@ async fn warnings_are_reported_by_kind(db: TestDatabase) {
             .at(&format!("-{count}h"));
         db.insert(row.body(json!({"orderId": "4711"}))).await;
     }
+
     let output = replay(&db, &["--yes"]).run().expect_status(0);
     let warnings = summary(&output)["warnings"].clone();
     assert!(
@@ -228,6 +245,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let stream = uuid::Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-3h").parked())
         .await;
+
     let blocked = db
         .insert(
             Row::outbox()
@@ -237,6 +255,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
                 .parked(),
         )
         .await;
+
     // The tenant could only come from the dead letter, which has none.
     let letter = DeadLetter::alone()
         .message_type("Bulk.Lossy")
@@ -263,6 +282,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
                 .run()
                 .expect_status(0);
             assert!(dry.stdout.contains(told), "{words:?}: {}", dry.stdout);
+
             let mut terminal = Whizbang::new(&db)
                 .args(words.iter().copied())
                 .args(["--reason", "r"])
@@ -270,6 +290,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
             terminal.expect(told);
             terminal.expect("1 of 1?");
             terminal.send("n\r");
+
             terminal.finish().expect_status(5);
         }
     }
@@ -286,8 +307,10 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
         let letter = DeadLetter::alone()
             .message_type("Shop.Told.Placed, Shop")
             .error(&format!("{error}\n at X()"));
+
         ids.push(db.insert(letter).await.to_string());
     }
+
     let shown = |which: &[&str]| {
         let program = Whizbang::new(&db)
             .args(["replay", "--dry-run"])
@@ -295,6 +318,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
         program.run().expect_status(0).stdout
     };
     screens.add_text("one id", shown(&[&ids[0]]));
+
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
     screens.add_text("many ids", shown(&ids));
     screens.add_text("a filter", shown(&["--type", "Shop.Told.*"]));
@@ -304,6 +328,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
+
     let given_up = db.insert(letter().status(4)).await.to_string();
     let flags = [
         "--allow-lossy",
@@ -316,6 +341,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
         .expect_status(0);
     let needed = "--allow-out-of-order --override-disposition";
     assert!(shown.stdout.contains(needed), "{}", shown.stdout);
+
     let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
     let dry = program(&db, &[&words[..], &by_status].concat())
@@ -323,6 +349,7 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
         .expect_status(0);
     assert!(dry.stderr.contains(needed), "{}", dry.stderr);
     screens.add_text("stderr", &dry.stderr);
+
     let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat())
         .run()
         .expect_status(0);
@@ -344,6 +371,7 @@ async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
             .expect_status(2);
         assert!(output.stderr.contains("--all"), "{}", output.stderr);
     }
+
     program(&db, &["park", "--type", "*", "--all", "--yes"])
         .run()
         .expect_status(0);

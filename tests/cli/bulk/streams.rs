@@ -47,11 +47,14 @@ async fn fill(db: &TestDatabase) -> (Uuid, Vec<Uuid>, Vec<Uuid>) {
             db.insert(Row::perspective_event().stream(stream).at(&at))
                 .await,
         );
+
         if nth < 2 {
             db.insert(Row::inbox().stream(stream).at(&at)).await;
         }
+
         db.insert(Row::outbox().at(&at)).await;
     }
+
     (stream, outbox, perspective)
 }
 
@@ -64,6 +67,7 @@ async fn parked(db: &TestDatabase) -> i64 {
     let tables = ["wh_outbox", inbox, "wh_perspective_events"];
     let counts = tables
         .map(|table| format!("(SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity')"));
+
     db.scalar(&format!("SELECT {}", counts.join(" + "))).await
 }
 
@@ -79,14 +83,17 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
         "--generation",
         "g",
     ];
+
     let plan = program(&db, &[&words[..], &["--dry-run"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(summary(&plan)["matched"], 6);
+
     let done = program(&db, &[&words[..], &["--yes", "--chunk", "3"]].concat())
         .run()
         .expect_status(0);
     assert_eq!(totals(&done), [6, 6, 0, 0, 0]);
+
     let dead: Vec<Uuid> = db
         .scalar("SELECT array_agg(source_id) FROM wh_dead_letters")
         .await;
@@ -95,6 +102,7 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     expected.sort_unstable();
     dead.sort_unstable();
     assert_eq!(dead, expected);
+
     program(
         &db,
         &["promote", "--with-followers", "--type", "X", "--yes"],
@@ -113,6 +121,7 @@ async fn claimed_during(db: &TestDatabase, words: &[&str], stdin: &str) -> (Outp
         claimed.extend(worker.round(WorkTable::Outbox, |_| Step::Done).await);
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+
     (run.wait().expect_status(0), claimed)
 }
 
@@ -137,6 +146,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
         outbox[0], outbox[1]
     ))
     .await;
+
     let stream = stream.to_string();
     let ids: Vec<String> = outbox[2..].iter().map(Uuid::to_string).collect();
     for words in [&["promote", "--stream", &stream][..], &["promote", "-"]] {
@@ -152,6 +162,7 @@ async fn nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way(db: Tes
             !claimed.iter().any(|id| outbox.contains(id)),
             "{words:?}: {claimed:?}"
         );
+
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
         program(&db, &["operation", "undo", &operation, "--yes"])
             .run()
@@ -173,11 +184,13 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_taken_back(db: TestData
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let (undone, claimed) = claimed_during(&db, &["operation", "undo", &operation], "").await;
     assert_eq!(totals(&undone), [4, 4, 0, 0, 0]);
+
     // Its head waits for its next try, as before.
     assert!(
         !claimed.iter().any(|id| outbox[2..].contains(id)),
         "{claimed:?}"
     );
+
     let again = program(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(6);
@@ -193,6 +206,7 @@ async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
             .await;
         messages.push(message);
     }
+
     let backwards: Vec<String> = messages.iter().rev().map(Uuid::to_string).collect();
     let words = [&["replay", "-"], &OVERRIDES[..]].concat();
     let (done, claimed) = claimed_during(&db, &words, &backwards.join("\n")).await;
@@ -208,6 +222,7 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
     for version in 1..=8_i32 {
         let event = db.insert(Row::stored_event(stream, version)).await;
         let envelope = json!({"event_id": event, "perspective_name": PERSPECTIVE});
+
         // Such ids say nothing of the order.
         let id = Uuid::from_u128(u128::from(version.unsigned_abs() * 5 % 8) << 64 | 1);
         let work = DeadLetter::perspective()
@@ -216,12 +231,14 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
             .column("envelope", envelope);
         db.insert(work).await;
     }
+
     let ids: String = db
         .scalar(
             "SELECT string_agg(dead_letter_id::text, E'\n' ORDER BY source_id) \
              FROM wh_dead_letters",
         )
         .await;
+
     for words in [
         &["replay", "--table", "perspective", "--all"][..],
         &["replay", "-"],
@@ -229,6 +246,7 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
         let words = [words, &OVERRIDES, &["--yes", "--chunk", "1"]].concat();
         let done = program(&db, &words).stdin(&*ids).run().expect_status(0);
         assert_eq!(totals(&done), [8, 8, 0, 0, 0]);
+
         let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
         let events: Vec<Uuid> = db
             .scalar(&format!(
@@ -241,6 +259,7 @@ async fn work_of_projections_goes_back_in_the_order_of_its_events(db: TestDataba
             events.len() == 8 && events.is_sorted(),
             "{words:?}: {events:?}"
         );
+
         program(&db, &["operation", "undo", &operation, "--yes"])
             .run()
             .expect_status(0);
@@ -264,8 +283,10 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     ];
     let done = program(&db, &park).run().expect_status(0);
     assert_eq!((totals(&done), parked(&db).await), ([14, 14, 0, 0, 0], 14));
+
     // What arrives later joins with a second park; one unpark frees both.
     db.insert(Row::outbox().stream(stream)).await;
+
     // The first rows were parked already.
     let message = outbox[0].to_string();
     let again = ["stream", "park", &message, "--accept-deletion", "--yes"];
@@ -273,23 +294,28 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
         totals(&program(&db, &again).run().expect_status(0)),
         [1, 1, 0, 0, 0]
     );
+
     let freed = program(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"])
         .run()
         .expect_status(0);
     assert_eq!((totals(&freed), parked(&db).await), ([15, 15, 0, 0, 0], 0));
+
     let nothing = program(&db, &["stream", "unpark", &id, "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(totals(&nothing)[0], 0);
+
     db.execute(
         "DELETE FROM wh_outbox WHERE message_id = (SELECT message_id FROM wh_outbox \
          ORDER BY created_at DESC LIMIT 1)",
     )
     .await;
+
     let after: String = db
         .scalar("SELECT string_agg(w::text, ' ' ORDER BY message_id) FROM wh_outbox AS w")
         .await;
     assert_eq!(after, before);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -303,6 +329,7 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
         outbox[2]
     ))
     .await;
+
     let id = stream.to_string();
     program(
         &db,
@@ -310,21 +337,25 @@ async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     )
     .run()
     .expect_status(0);
+
     let release = ["stream", "release", &id, "--yes"];
     assert_eq!(
         totals(&program(&db, &release).run().expect_status(3)),
         [14, 13, 1, 0, 0]
     );
+
     let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
         .run()
         .expect_status(0);
     assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
+
     // After an undo, the next release can free it again.
     let operation = summary(&rest)["operation_id"].as_str().unwrap().to_owned();
     program(&db, &["operation", "undo", &operation, "--yes"])
         .run()
         .expect_status(0);
     assert_eq!(parked(&db).await, 1);
+
     let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat())
         .run()
         .expect_status(0);
@@ -338,11 +369,13 @@ async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     program(&db, &["park", &own, "--yes"])
         .run()
         .expect_status(0);
+
     let quarantine = ["stream", "quarantine", &id, "--accept-deletion", "--yes"];
     assert_eq!(
         totals(&program(&db, &quarantine).run().expect_status(0)),
         [13, 13, 0, 0, 0]
     );
+
     let freed = program(&db, &["stream", "release", &id, "--yes"])
         .run()
         .expect_status(0);

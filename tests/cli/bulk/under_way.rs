@@ -35,6 +35,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
         .args(["--lock-timeout", "60s"])
         .spawn();
     until(&db, TWO_WAIT).await;
+
     let cancel = program(
         &db,
         &["operation", "cancel", &operation, "--lock-timeout", "60s"],
@@ -42,6 +43,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
     .spawn();
     until(&db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 3").await;
     drop(holder);
+
     let cancelled = cancel.wait().expect_status(0);
     let [matched, done, skipped, failed, pending] = totals(&cancelled);
     assert!(
@@ -60,8 +62,10 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
         totals(&applying.wait().expect_status(3)),
         [matched, done, skipped, failed, pending]
     );
+
     let done = i64::try_from(done).unwrap();
     assert_eq!(state(&db).await, (done, done));
+
     record_is_whole(&db, 200).await;
 }
 
@@ -75,6 +79,7 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
         .spawn();
     until_it_waits(&db).await;
     applying.signal(Signal::SIGINT);
+
     let stopped = applying.wait().expect_status(130);
     assert!(
         stopped
@@ -84,6 +89,7 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
         stopped.stderr
     );
     screens.add_text("stderr", &stopped.stderr);
+
     drop(holder);
     until(&db, "count(xact_start) = 0").await;
     assert_eq!(state(&db).await, (0, 0));
@@ -91,6 +97,7 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
         totals(&resume(&db, &operation).run().expect_status(0)),
         [30, 30, 0, 0, 0]
     );
+
     record_is_whole(&db, 30).await;
 }
 
@@ -104,6 +111,7 @@ async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     until(&db, TWO_WAIT).await;
     applying.signal(Signal::SIGINT);
     applying.wait().expect_status(130);
+
     until(&db, "count(xact_start) = 0").await;
 }
 
@@ -117,6 +125,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
          FOR EACH ROW EXECUTE FUNCTION wait_at_commit()",
     )
     .await;
+
     let operation = plan(&db);
     let holder = hold(&db, "SELECT pg_advisory_xact_lock(4711)").await;
     let applying = resume(&db, &operation)
@@ -126,6 +135,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
     applying.signal(Signal::SIGINT);
     tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     drop(holder);
+
     let stopped = applying.wait().expect_status(130);
     assert!(
         stopped
@@ -141,6 +151,7 @@ async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDa
 async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     fill(&db, 60).await;
     let operation = plan(&db);
+
     // The first of three of a stream.
     let holder = hold(
         &db,
@@ -148,14 +159,18 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
          (SELECT id FROM whizbang_operator.members WHERE ordinal = 0) FOR UPDATE",
     )
     .await;
+
     let applying = resume(&db, &operation).spawn();
     while state(&db).await.0 < 57 {
         tokio::time::sleep(std::time::Duration::from_millis(20)).await;
     }
+
     tokio::time::sleep(std::time::Duration::from_millis(500)).await;
     assert_eq!(state(&db).await, (57, 57));
+
     drop(holder);
     assert_eq!(totals(&applying.wait().expect_status(0)), [60, 60, 0, 0, 0]);
+
     record_is_whole(&db, 60).await;
 }
 
@@ -164,12 +179,14 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     fill(&db, 20).await;
     db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()")
         .await;
+
     db.execute(
         "UPDATE wh_dead_letters SET stream_id = (SELECT min(stream_id::text)::uuid
            FROM wh_dead_letters)
          WHERE source_id IN (SELECT source_id FROM wh_dead_letters ORDER BY stream_id LIMIT 15)",
     )
     .await;
+
     let operation = plan(&db);
     // Another applier has the first five of the fifteen of one stream.
     let holder = hold(
@@ -178,6 +195,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     )
     .await;
     let left = resume(&db, &operation).run().expect_status(6);
+
     // The counts in the warnings depend on random ids.
     screens.add_text(
         "error",
@@ -185,11 +203,13 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     );
     assert_eq!(state(&db).await, (5, 5), "those of other streams");
     assert_eq!(totals(&program_show(&db, &operation)), [20, 5, 0, 0, 15]);
+
     drop(holder);
     assert_eq!(
         totals(&resume(&db, &operation).run().expect_status(0)),
         [20, 20, 0, 0, 0]
     );
+
     record_is_whole(&db, 20).await;
 }
 
@@ -207,6 +227,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
             &format!("count(*) FILTER (WHERE wait_event_type = 'Lock') = {connections}"),
         )
         .await;
+
         // Nobody else comes.
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;
         until(&db, &format!("count(*) = {connections}")).await;
@@ -223,6 +244,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
             );
         }
     }
+
     let out_of_order: i64 = db
         .scalar(
             "SELECT count(*) FROM (
@@ -233,6 +255,7 @@ async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: Test
         )
         .await;
     assert_eq!(out_of_order, 0);
+
     record_is_whole(&db, 200).await;
 }
 
@@ -245,6 +268,7 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
              LIMIT 1",
         )
         .await;
+
     let holder = hold(&db, STREAMS).await;
     let applying = resume(&db, &operation)
         .args(["--lock-timeout", "60s"])
@@ -254,8 +278,10 @@ async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
         .run()
         .expect_status(0);
     drop(holder);
+
     let [matched, done, skipped, failed, pending] = totals(&applying.wait());
     assert_eq!((matched, done + skipped, failed, pending), (30, 30, 0, 0));
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()

@@ -22,6 +22,7 @@ fn generated() -> BTreeMap<PathBuf, String> {
             completions::script(shell, "whizbang"),
         )
     });
+
     let fields = (PathBuf::from("docs/fields.md"), fields_markdown(&kinds()));
     scripts.into_iter().chain([fields]).collect()
 }
@@ -35,6 +36,7 @@ fn generated_files_are_fresh() {
             fs::write(root.join(path), text).unwrap();
         }
     }
+
     let stale: Vec<_> = generated
         .iter()
         .filter(|(path, text)| fs::read_to_string(root.join(path)).ok().as_ref() != Some(*text))
@@ -53,6 +55,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
         for inner in command.get_subcommands() {
             flags(inner, &format!("{path} {}", inner.get_name()), found);
         }
+
         for arg in command
             .get_arguments()
             .filter(|arg| arg.get_help_heading() == Some("Many items"))
@@ -63,6 +66,7 @@ fn the_many_items_heading_has_only_the_shared_bulk_flags() {
                 .push(path.to_owned());
         }
     }
+
     let mut found = BTreeMap::new();
     flags(&Cli::whole(), "whizbang", &mut found);
     let odd: Vec<_> = found
@@ -82,6 +86,7 @@ fn completions_and_pages_are_printed_as_committed() {
         bash.stdout,
         completions::script(clap_complete::Shell::Bash, "whizbang")
     );
+
     let unknown = Whizbang::without_database()
         .args(["completions", "csh"])
         .run()
@@ -109,6 +114,7 @@ fn every_command_has_its_page() {
     let root = Cli::whole();
     let mut paths = Vec::new();
     collect(&root, &mut Vec::new(), &mut paths);
+
     let pages: BTreeMap<String, String> = man::pages(Cli::whole())
         .unwrap()
         .into_iter()
@@ -118,6 +124,7 @@ fn every_command_has_its_page() {
     for path in paths {
         assert!(pages.contains_key(&file(&path)), "{path:?}");
     }
+
     // Each run renders all pages, so try one command of each depth.
     for path in [&[][..], &["park"], &["dlq", "list"]] {
         let program = Whizbang::without_database()
@@ -129,6 +136,7 @@ fn every_command_has_its_page() {
             "{path:?}"
         );
     }
+
     let unknown = Whizbang::without_database()
         .args(["man", "dlq", "explode"])
         .run()
@@ -161,8 +169,10 @@ fn a_flag_whose_values_are_known_offers_them() {
                 );
             }
         }
+
         commands.extend(command.get_subcommands());
     }
+
     assert!(seen > 10, "{seen}");
 }
 
@@ -173,6 +183,7 @@ fn the_manual_documents_exit_codes_and_environment() {
         .run()
         .expect_status(0)
         .stdout;
+
     for (status, meaning) in ExitStatus::ALL {
         let meaning = meaning.replace('-', "\\-");
         assert!(
@@ -180,6 +191,7 @@ fn the_manual_documents_exit_codes_and_environment() {
             "{status:?} in {page}"
         );
     }
+
     for variable in VARIABLES {
         assert!(
             page.contains(&format!("\\fB{}\\fR", variable.name)),
@@ -195,6 +207,7 @@ fn every_command_has_help_of_at_most_100_columns() {
     let mut paths = Vec::new();
     collect(&root, &mut Vec::new(), &mut paths);
     assert!(paths.len() > 5);
+
     for path in paths {
         let output = Whizbang::without_database()
             .args(path.iter().copied().chain(["--help"]))
@@ -205,6 +218,7 @@ fn every_command_has_help_of_at_most_100_columns() {
             about.len() > 5 && !about.ends_with('.') || path.is_empty(),
             "{path:?}: {about}"
         );
+
         for line in output.stdout.lines() {
             assert!(line.chars().count() <= 100, "{path:?}: {line}");
         }
@@ -236,6 +250,7 @@ fn every_flag_and_argument_says_what_it_is_for() {
             ]
             .contains(&first);
         assert!(does, "{} says of itself: {about:?}", command.get_name());
+
         for argument in command.get_arguments() {
             assert!(
                 argument.get_help().is_some(),
@@ -244,6 +259,7 @@ fn every_flag_and_argument_says_what_it_is_for() {
                 command.get_name()
             );
         }
+
         commands.extend(command.get_subcommands());
     }
 }

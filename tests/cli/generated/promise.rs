@@ -56,6 +56,7 @@ pub fn broken(record: &Record, now: &Record) -> Vec<String> {
         if versions.keys().any(|recorded| recorded > version) {
             broken.push(format!("{kind} is back at version {version}"));
         }
+
         let gone = versions
             .get(version)
             .into_iter()
@@ -80,10 +81,12 @@ fn no_field_is_removed_without_a_new_version() {
         Vec::<String>::new(),
         "raise `version` of the kind, and say so in CHANGELOG.md"
     );
+
     let before = record.clone();
     for (kind, versions) in now {
         record.entry(kind).or_default().extend(versions);
     }
+
     if bless {
         fs::write(&path, serde_json::to_string_pretty(&record).unwrap() + "\n").unwrap();
     } else {
@@ -106,9 +109,11 @@ fn a_field_that_goes_is_noticed_until_the_version_is_raised() {
     };
     assert_eq!(without(1), ["change lost dead_letter_id within version 1"]);
     assert!(without(2).is_empty());
+
     let mut gone = record.clone();
     gone.remove("preview");
     assert_eq!(broken(&record, &gone), ["preview is gone"]);
+
     let mut raised = record.clone();
     raised.insert("change".to_owned(), BTreeMap::from([(2, BTreeSet::new())]));
     assert_eq!(broken(&raised, &record), ["change is back at version 1"]);

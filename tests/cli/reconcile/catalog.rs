@@ -61,6 +61,7 @@ async fn a_compensation_failure_is_recorded_as_such_and_pages() {
         &script(folder.path(), "exit 1"),
     );
     reconcile(&db, &config, APPLY).expect_status(1);
+
     let check = Whizbang::new(&db)
         .config(&config)
         .args(["check", "compensation-failed"])
@@ -96,6 +97,7 @@ async fn a_lost_event_is_found_by_time_and_settled_by_probes() {
         .args(["saga", "stuck", "-o", "ids"])
         .run();
     assert_eq!(stuck.expect_status(0).stdout.trim(), id);
+
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["probes"], json!(["payment durable"]));
 }
@@ -111,6 +113,7 @@ async fn a_lease_skew_is_refused_by_the_version() {
          FROM captures WHERE checkout = $1::uuid",
         &format!("{moves} AND pg_sleep(0.6) IS NOT NULL"),
     );
+
     let args = [
         "saga",
         "compensate",
@@ -138,6 +141,7 @@ async fn a_zombie_is_swept() {
     let mut screens = Screens::new();
     let (db, id) = paid("RUNNING").await;
     checkout(2, "RUNNING").insert(&db).await;
+
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
     assert_eq!(
         (rows(&output).len(), &rows(&output)[0]["saga_id"]),
@@ -163,6 +167,7 @@ async fn a_probe_of_the_participant_decides_and_not_the_age() {
     let doubtful = config.replace("count(*) < 2 AS unique, ", "");
     let output = reconcile(&db, &doubtful, APPLY).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "human", "{}", output.stdout);
+
     reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(
         db.scalar::<String>("SELECT state FROM checkouts").await,
@@ -176,6 +181,7 @@ async fn an_orphaned_participant_row_is_left_to_a_person() {
     let orphan = checkout_id(77);
     db.execute(&format!("INSERT INTO captures VALUES ('{orphan}', 5)"))
         .await;
+
     let invariant = r#"
 [[invariant]]
 name = "captured-without-order"
@@ -183,6 +189,7 @@ saga = "checkout"
 repair = "compensate"
 query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT id FROM checkouts)"
 "#;
+
     let output = reconcile(
         &db,
         &format!("{}{invariant}", by_policy("compensate")),
@@ -209,11 +216,13 @@ async fn a_manual_compensation_is_audited() {
         "T-1",
         "--yes",
     ];
+
     Whizbang::new(&db)
         .config(&by_policy("human"))
         .args(args)
         .run()
         .expect_status(0);
+
     let record: Value = db
         .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
         .await;

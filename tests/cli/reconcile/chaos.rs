@@ -20,6 +20,7 @@ async fn all_is_settled(db: &TestDatabase) {
                  AND f.invariant = 'checkout:compensation-failed')",
         )
         .await;
+
     let twice: i64 = db
         .scalar(
             "SELECT count(*) FROM (SELECT FROM refunds \
@@ -74,11 +75,13 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
     running.signal(Signal::SIGKILL);
     running.wait();
     tokio::time::sleep(Duration::from_millis(1_100)).await;
+
     // It had its time, and the capture is still there: a person has to see to it.
     reconcile(&db, &config, APPLY).expect_status(1);
     all_is_settled(&db).await;
     reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(keys(folder.path()).len(), 1);
+
     all_is_settled(&db).await;
 }
 
@@ -88,9 +91,11 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
     let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
     reconcile(&db, &config, APPLY).expect_status(0);
+
     let of = |id: &str| format!("SELECT state FROM checkouts WHERE id = '{id}'");
     assert_eq!(db.scalar::<String>(&of(&id)).await, "COMPLETED");
     assert_eq!(db.scalar::<String>(&of(&unpaid)).await, "COMPENSATED");
+
     all_is_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM captures").await, 1);
 }
@@ -101,14 +106,18 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     let (db, id) = paid("COMPENSATING").await;
     let output = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "record");
+
     let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(1);
     assert_eq!(rows(&output)[0]["repair_state"], "compensation-failed");
+
     all_is_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+
     let check = Whizbang::new(&db)
         .config(&by_policy("compensate"))
         .args(["check", "compensation-failed"]);
     screens.add(&check.run().expect_status(2));
+
     // It comes after all; a person has that confirmed.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
         .await;
@@ -118,6 +127,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
         .args(args)
         .run()
         .expect_status(0);
+
     check.run().expect_status(0);
 }
 
@@ -126,11 +136,13 @@ async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_aga
     let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     let message = killed_while_it_holds(&db, &id, &[]).await;
+
     // It moves again, within a new deadline.
     db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()")
         .await;
     let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
     screens.add_text("message", &rows(&proposed)[0]["message"]);
+
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
     let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
     assert_eq!(db.scalar::<i64>(&back).await, 1);
@@ -146,6 +158,7 @@ async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() 
     killed_while_it_holds(&db, &id, &[]).await;
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
         .await;
+
     let output = reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
     assert!(output.stderr.contains("whizbang undo"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);

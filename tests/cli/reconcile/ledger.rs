@@ -14,6 +14,7 @@ fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
         "--ledger",
         "captures.csv",
     ];
+
     program.args(args).args(more.iter().copied()).run()
 }
 
@@ -24,6 +25,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     for n in 2..=4 {
         ids.push(captured(&db, n, "COMPLETED").await);
     }
+
     let young = checkout(5, "COMPLETED")
         .times("-2m", "-1m")
         .with("amount", "5")
@@ -34,6 +36,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         "when,order,total,unit\n1,{},12.5,EUR\n1,{},12.50,EUR\n2,{},12.50,EUR\n1,{},\"12.49\",EUR\n1,{orphan},7,EUR\n",
         ids[0], ids[1], ids[1], ids[2]
     );
+
     let columns = [
         "--key",
         "order",
@@ -44,6 +47,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         "--as-of",
         "10m",
     ];
+
     let as_of = crate::support::row::time("-10m");
     let columns = [&columns[..7], &[as_of.as_str()]].concat();
     let output = compared(&db, &csv, &[&columns[..], APPLY].concat()).expect_status(0);
@@ -53,11 +57,13 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         assert_eq!(row["repair"], "human");
         Some(row["wrong"][0].as_str()?.split(':').next()?.to_owned())
     };
+
     let told: Vec<Option<String>> = ids
         .iter()
         .chain([&orphan, &young])
         .map(|id| wrong(id))
         .collect();
+
     let expected = [
         None,
         Some("double"),
@@ -73,6 +79,7 @@ async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
         output.stdout
     );
     assert_eq!(output.json()["summary"]["not_yet_reported"], 1);
+
     let findings = "SELECT count(*) FROM whizbang_operator.findings \
                     WHERE invariant = 'checkout:ledger' AND state = 'open'";
     assert_eq!(db.scalar::<i64>(findings).await, 4);
@@ -109,6 +116,7 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
             output.stdout
         );
     }
+
     let other = format!("saga_id,amount,currency\n{id},1228.98,JPY\n");
     let output = compared(&db, &other, &as_of).expect_status(0);
     assert!(
@@ -128,6 +136,7 @@ async fn an_empty_or_ambiguous_report_changes_no_finding() {
     let other = captured(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
     compared(&db, &good, &["--as-of", "now"]).expect_status(0);
+
     let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' \
                     ORDER BY saga_id) FROM whizbang_operator.findings";
     let before: String = db.scalar(findings).await;
@@ -146,9 +155,11 @@ async fn an_empty_or_ambiguous_report_changes_no_finding() {
         (good.clone(), &["--as-of", "+2h"]),
         (good.clone(), &[]),
     ];
+
     for (csv, more) in cases {
         screens.add_text("captures.csv", &csv);
         screens.add(&compared(&db, &csv, more).expect_status(2));
     }
+
     assert_eq!(db.scalar::<String>(findings).await, before);
 }

@@ -36,6 +36,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
     let (db, id) = paid("PAID").await;
     captured(&db, 2, "COMPLETED").await;
     checkout(3, "PAID").insert(&db).await;
+
     let config = by_policy("compensate");
     let proposed = reconcile(&db, &config, &[]).expect_status(0);
     let row = &rows(&proposed)[0];
@@ -49,6 +50,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
         )
     );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+
     let made = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&made)[0]["result"], "done", "{}", made.stdout);
     assert_eq!(
@@ -56,6 +58,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
             .await,
         "closed"
     );
+
     let again = reconcile(&db, &config, APPLY).expect_status(0);
     assert_eq!(rows(&again).len(), 0, "{}", again.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
@@ -68,6 +71,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     for n in 2..=8 {
         captured(&db, n, "PAID").await;
     }
+
     // One of eight does not answer.
     let silent = format!(
         "CASE WHEN $1 = '{}' THEN NULL ELSE count(*) > 0 END AS durable",
@@ -78,16 +82,19 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     assert_eq!(output.json()["summary"]["applied"], false);
     screens.add_text("stderr", &output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+
     // A command is suggested only if it would be accepted, and then in full.
     let advice = "--apply --max-repairs";
     let proposed = reconcile(&db, &config, &[]).expect_status(1);
     assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
+
     let proposed = reconcile(&db, &config, &["--max-unknown", "20%"]).expect_status(0);
     assert!(
         proposed.stderr.contains(&format!("{advice} 7`")),
         "{}",
         proposed.stderr
     );
+
     let output =
         reconcile(&db, &config, &[APPLY, &["--max-unknown", "20%"]].concat()).expect_status(0);
     assert_eq!(
@@ -104,15 +111,18 @@ async fn no_more_repairs_are_begun_than_asked_for() {
     let (db, _) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
     captured(&db, 3, "PAID").await;
+
     let args = ["--apply", "--max-repairs", "2", "--reason", "r"];
     reconcile(&db, &by_policy("compensate"), &args).expect_status(3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
+
     reconcile(
         &db,
         &by_policy("compensate"),
         &["--apply", "--expect", "2", "--reason", "r"],
     )
     .expect_status(6);
+
     reconcile(&db, &by_policy("compensate"), &["--apply", "--dry-run"]).expect_status(0);
     reconcile(&db, &by_policy("compensate"), &["--apply"]).expect_status(2);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 2);
@@ -166,11 +176,13 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_a_per
         (&rows(&output)[0]["saga_id"], &rows(&output)[0]["repair"]),
         (&json!(id), &json!("human"))
     );
+
     let output = reconcile(&db, &with("compensate"), &[]).expect_status(0);
     assert_eq!(
         (&rows(&output)[0]["repair"], &rows(&output)[0]["invariant"]),
         (&json!("compensate"), &json!("shipped-without-paid"))
     );
+
     let finding: String = db
         .scalar("SELECT finding_id::text FROM whizbang_operator.findings WHERE state = 'open'")
         .await;
@@ -206,6 +218,7 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
         output.stderr
     );
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
+
     let looked = reconcile(&db, &config, &[]).expect_status(3);
     assert!(
         looked.stderr.contains("shipped-without-paid"),
@@ -220,6 +233,7 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let mut screens = Screens::new();
     let (db, twice) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
+
     let doubling =
         format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");
     let config = by_policy("compensate").replace("FROM checkouts -- all of them", &doubling);
@@ -230,12 +244,14 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
         .collect();
     assert_eq!(results, ["skipped", "done"], "{}", output.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
+
     let by_hand = ["saga", "compensate", &twice, "--reason", "r", "--yes"];
     let output = Whizbang::new(&db)
         .config(&config)
         .args(by_hand)
         .run()
         .expect_status(6);
+
     screens.add(&output);
 }
 
@@ -244,6 +260,7 @@ async fn a_saga_without_an_id_harms_no_other() {
     let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
+
     let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
     let config = by_policy("compensate").replace("SELECT id AS saga_id", &nameless);
     let output = reconcile(&db, &config, APPLY).expect_status(0);
@@ -252,6 +269,7 @@ async fn a_saga_without_an_id_harms_no_other() {
         (1, &json!(id))
     );
     assert_eq!(output.json()["summary"]["overdue_unknown"], 1);
+
     let list = Whizbang::new(&db)
         .config(&config)
         .args(["saga", "list"])
@@ -296,6 +314,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
         "--reason",
         "r",
     ];
+
     let program = Whizbang::new(&db)
         .config(&by_policy("compensate"))
         .args(args);
@@ -303,6 +322,7 @@ async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
     terminal.expect("--max-repairs");
     terminal.expect("1 of 2?");
     terminal.send_line("n");
+
     terminal.finish().expect_status(5);
 }
 

@@ -24,10 +24,12 @@ fn every_field_still_exists() {
             .collect();
         fields.extend(names);
     }
+
     for release in Release::ALL {
         let reports: BTreeMap<String, Report> =
             serde_json::from_str(&release.read("fields.json")).unwrap();
         assert!(reports.len() > 20, "{release:?}");
+
         let released = reports
             .into_iter()
             .map(|(kind, report)| (kind, BTreeMap::from([(report.version, report.fields)])))

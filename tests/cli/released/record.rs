@@ -145,8 +145,10 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
     let listed = read(&[&["audit", "list", "--sort", "oldest"], &actions[..]].concat());
     let ids: Vec<&str> = recorded.operations.iter().map(|(id, ..)| *id).collect();
     let shown = read(&[&["audit", "show"], &ids[..]].concat());
+
     for report in [&listed, &shown] {
         assert_eq!(column(report, "operation_id"), ids);
+
         for (row, (id, action, state, expected)) in rows(report).iter().zip(recorded.operations) {
             assert_eq!(
                 (&row["action"], &row["state"]),
@@ -156,17 +158,20 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
             assert_eq!(totals(row), *expected, "{id}");
         }
     }
+
     assert_eq!(rows(&listed)[0]["actor"], "maria@oncall-2");
     assert_eq!(
         rows(&listed)[1]["ticket"],
         json!(recorded.ticket_of_promote)
     );
+
     for (row, (id, .., expected)) in rows(&shown).iter().zip(recorded.operations) {
         assert_eq!(
             row["items"].as_array().unwrap().len() as u64,
             expected[0],
             "{id}"
         );
+
         let mut progress = *expected;
         // A message that was handed over to the service is pending until the service has put it
         // back.
@@ -211,6 +216,7 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
         (&saga["state"], &saga["version"]),
         (&json!("FAILED"), &json!("6"))
     );
+
     let timeline = saga["timeline"].as_array().unwrap();
     let repairs = timeline
         .iter()
@@ -224,6 +230,7 @@ async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fix
         .change(&["saga", "compensate", repaired.id])
         .expect_status(6);
     assert_eq!(column(&again, "code"), ["repaired"]);
+
     // Participants recognize a repair by its key, and make it only once.
     assert_eq!(
         column(&again, "after")[0]["repair_key"],
@@ -240,6 +247,7 @@ async fn a_kept_plan_is_applied(fixture: Fixture) {
         .expect_status(plan.status);
     assert_eq!(totals(&applied.json()["summary"]), plan.totals);
     assert_eq!(json!(column(&applied, "code")), json!(plan.codes));
+
     let back = format!(
         "SELECT count(*) FROM whizbang_operator.items JOIN orders.wh_outbox USING (message_id)
           JOIN orders.wh_dead_letters USING (dead_letter_id)
@@ -248,6 +256,7 @@ async fn a_kept_plan_is_applied(fixture: Fixture) {
         fixture.db.era().status_once_back()
     );
     assert_eq!(fixture.db.scalar::<i64>(&back).await, plan.in_outbox);
+
     fixture.assert_chain_is_whole();
 }
 
@@ -267,6 +276,7 @@ async fn as_before(db: &TestDatabase, operation: &str) -> u64 {
                                 before))))"
         ))
         .await;
+
     count.try_into().unwrap()
 }
 
@@ -274,6 +284,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
     let recorded = fixture.recorded;
     fixture.migrate();
     assert_eq!(fixture.row_counts().await, recorded.rows);
+
     for &(operation, done, rows) in recorded.reversals {
         let is_purge = recorded
             .operations
@@ -285,6 +296,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
             ["operation", "undo", operation]
         };
         assert_eq!(as_before(&fixture.db, operation).await, 0, "{operation}");
+
         let report = fixture.change(&command).expect_status(0);
         assert_eq!(
             totals(&report.json()["summary"]),
@@ -294,6 +306,7 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
         assert_eq!(as_before(&fixture.db, operation).await, done, "{operation}");
         assert_eq!(fixture.row_counts().await, rows, "{operation}");
     }
+
     fixture.assert_chain_is_whole();
 }
 
@@ -307,6 +320,7 @@ async fn a_finished_request_keeps_its_reply_and_its_requester() {
     fixture.migrate();
 
     assert_eq!(fixture.db.scalar::<Value>(requests).await, before);
+
     let operation = before[0]["operation_id"].as_str().unwrap();
     let shown = fixture.run(&["audit", "show", operation]).expect_status(0);
     assert_eq!(column(&shown, "database_role"), ["rota"]);

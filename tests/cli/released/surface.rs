@@ -30,6 +30,7 @@ fn takes_flag(argument: &Arg, flag: &str) -> bool {
             .get_short()
             .is_some_and(|short| flag == format!("-{short}"));
     };
+
     argument.get_long() == Some(name)
         || argument
             .get_all_aliases()
@@ -49,6 +50,7 @@ fn broken(release: Release, program: Command) -> Vec<String> {
             broken.push(format!("{path} is gone"));
             continue;
         };
+
         let has_flag = |flag: &str| {
             command
                 .get_arguments()
@@ -64,6 +66,7 @@ fn broken(release: Release, program: Command) -> Vec<String> {
             .subcommands
             .iter()
             .filter(|name| command.find_subcommand(name).is_none());
+
         broken.extend(
             flags
                 .chain(values)
@@ -80,6 +83,7 @@ fn every_command_flag_and_value_is_still_taken() {
         Release::ALL.map(|release| offered(release).len()),
         [93, 104, 103]
     );
+
     for release in Release::ALL {
         assert_eq!(
             broken(release, Cli::whole()),
@@ -104,6 +108,7 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
             "whizbang lost backlog"
         ]
     );
+
     let kept = renamed(
         |command| command.name("later").alias("backlog"),
         |flag| flag.long("at-most").alias("limit"),
@@ -125,6 +130,7 @@ fn command_lines_are_still_understood() {
             _ => (),
         }
     }
+
     assert!(refused.is_empty(), "{}", refused.join("\n"));
 }
 

@@ -55,12 +55,14 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
             None,
             "the service loses it"
         );
+
         done(&db, promote(&db, message.id), &[]);
         assert_eq!(
             message.identity_in(&db, table).await,
             Some(message.identity())
         );
     }
+
     assert_eq!(
         row(&db, "wh_inbox", "message_id", received.id).await["handler_name"],
         "StockReservedHandler"
@@ -70,6 +72,7 @@ async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
 async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDatabase) {
     let [message] = Message::events();
     message.send(&db).await;
+
     // The service recovered the row before it was upgraded.
     db.execute("UPDATE wh_outbox SET envelope_type = 'recovered', scope = NULL, is_event = false")
         .await;
@@ -119,6 +122,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
     let [message] = Message::events();
     let import = message.import(&db, BrokerImport::default()).await;
     Worker::start(&db).await.recover_due(10).await;
+
     let newer = promote(&db, message.id);
 
     refused(
@@ -127,6 +131,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
         &["--again", "--supersede-older"],
         "newer-incarnation",
     );
+
     let both = [
         "replay",
         &import.to_string(),
@@ -137,6 +142,7 @@ async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: 
         "-o",
         "json",
     ];
+
     let report = Whizbang::new(&db)
         .args(both)
         .args(["--supersede-older"])
@@ -184,6 +190,7 @@ async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
         replay(&db, letter, &[]).expect_status(0).json()["data"][0]["code"],
         "handed-over"
     );
+
     Whizbang::new(&db)
         .args(["undo", "--reason", "test", "--yes"])
         .run()
@@ -214,6 +221,7 @@ async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
         &["dlq", "list", "--type", "*Reserved"],
         &["dlq", "list", "--stream", &stream],
     ];
+
     for words in commands {
         let shown = &Whizbang::new(&db)
             .args(words)
@@ -242,6 +250,7 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
                 .unwrap(),
         );
     }
+
     // Only an event is refused for mixing ephemeral and permanent events in a stream.
     db.execute("UPDATE wh_dead_letters SET failure_reason = 22")
         .await;
@@ -259,6 +268,7 @@ async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDa
 
     refused(&db, letters[0], &[], "flags-lost");
     done(&db, letters[0], &["--allow-lossy", OUT_OF_ORDER]);
+
     // The row that was just replayed without its flags is no example.
     refused(&db, letters[1], &[], "flags-lost");
 

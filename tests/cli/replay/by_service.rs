@@ -53,6 +53,7 @@ async fn order(db: &TestDatabase) -> Vec<Uuid> {
     } else {
         "created_at, message_id"
     };
+
     db.scalar(&format!(
         "SELECT array_agg(message_id ORDER BY {by}) FROM wh_outbox"
     ))
@@ -77,8 +78,10 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     let before = row(&db, "wh_outbox", "message_id", id).await;
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let after = row(&db, "wh_outbox", "message_id", id).await;
     let mut changed = differing(&before, &after);
+
     // The number of a row that is gone is free, and nothing else waits here.
     changed.retain(|column| column != "emission_position" && column != "partition_number");
     let tried = [
@@ -100,8 +103,10 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
         (&kept, &json!(32), &json!(20))
     );
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [id]);
+
     worker.complete(WorkTable::Outbox, id).await;
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 3);
 }
@@ -112,12 +117,15 @@ async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
     for age in ["-40m", "-30m", "-20m", "-10m"] {
         all.push(db.insert(Row::outbox().stream(stream).at(age)).await);
     }
+
     let third = promote(&db, all[2]);
     let second = promote(&db, all[1]);
     done(&db, third, &[OUT_OF_ORDER]);
+
     let item = done(&db, second, &[OUT_OF_ORDER]);
     assert_eq!(item["after"]["placed"], "between");
     assert_eq!(order(&db).await, all);
+
     let mut worker = Worker::start(&db).await;
     worker.run_length = 10;
     assert_eq!(worker.claim(WorkTable::Outbox).await, all);
@@ -130,6 +138,7 @@ async fn messages_of_one_call_keep_their_order(db: TestDatabase) {
     for _ in 0..3 {
         all.push(db.insert(Row::outbox().stream(stream).at(at)).await);
     }
+
     let letter = promote(&db, all[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(order(&db).await, all);
@@ -139,6 +148,7 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let id = db
         .insert(
             Row::perspective_event()
@@ -150,6 +160,7 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
         .await;
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let back = row(&db, "wh_perspective_events", "event_id", event).await;
     assert_eq!(
         (&back["recovered_from_dead_letter_id"], &back["failures"]),
@@ -197,17 +208,22 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
             );
             assert!(item["warnings"].to_string().contains("10m"), "{item}");
             screens.add_text("warnings", &item["warnings"]);
+
             summary["operation_id"].as_str().unwrap().to_owned()
         };
         change(&db, &["undo", &hand_over()]).expect_status(0);
         assert_eq!(dead_letter(&db, letter).await, before);
+
         let operation = hand_over();
         assert!(worker.recover_due(10).await.contains(&(letter, true)));
+
         let late = change(&db, &["undo", &operation]).expect_status(6);
         assert_eq!(late.json()["data"][0]["code"], "moved-on");
+
         for message in worker.claim(WorkTable::Inbox).await {
             worker.complete(WorkTable::Inbox, message).await;
         }
+
         let watch = ["operation", "watch", &operation, "-o", "json"];
         let watched = Whizbang::new(&db).args(watch).run().expect_status(0);
         assert_eq!(watched.json()["data"][0]["outcome"], "settled");
@@ -221,6 +237,7 @@ async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let operation = output["summary"]["operation_id"].as_str().unwrap();
     db.execute(&format!("SELECT mark_dead_letter_holding('{letter}')"))
         .await;
+
     let watched = Whizbang::new(&db)
         .args(["operation", "watch", operation, "-o", "json"])
         .run()
@@ -246,6 +263,7 @@ async fn without_an_instance_an_inbox_message_goes_in_whole(db: TestDatabase) {
         differing(&dead, &dead_letter(&db, letter).await),
         Vec::<String>::new()
     );
+
     put_back();
     let after = inbox_row(&db, message).await;
     for column in [
@@ -259,8 +277,10 @@ async fn without_an_instance_an_inbox_message_goes_in_whole(db: TestDatabase) {
     ] {
         assert_eq!(after[column], before[column], "{column}");
     }
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Inbox).await, [message]);
+
     worker.complete(WorkTable::Inbox, message).await;
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 3);
 }
@@ -269,6 +289,7 @@ async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let letter = promote(&db, message);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let before = db.checksum_wh_tables().await;
     refused(&db, letter, &[], "already-back");
     let id = letter.to_string();
@@ -276,7 +297,9 @@ async fn a_message_that_waits_in_its_queue_is_left_alone(db: TestDatabase) {
         let output = change(&db, &["dlq", verb, &id]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
+
     let list = |args: &[&str]| {
         let words = ["dlq"].iter().chain(args).copied().chain(["-o", "json"]);
         Whizbang::new(&db).args(words).run().expect_status(0).json()["data"].clone()
@@ -290,6 +313,7 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
     let message = db.insert(Row::outbox()).await;
     let older = promote(&db, message);
     done(&db, older, &[OUT_OF_ORDER]);
+
     let before = dead_letter(&db, older).await;
     let words = ["promote", &message.to_string(), "--generation", "2.0.0"];
     let operation = change(&db, &words).expect_status(0).json()["summary"]["operation_id"].clone();
@@ -298,11 +322,14 @@ async fn promote_undo_and_replay_run_a_message_once(db: TestDatabase) {
         2,
         "the insert settles the older one"
     );
+
     change(&db, &["operation", "undo", operation.as_str().unwrap()]).expect_status(0);
     assert_eq!(dead_letter(&db, older).await, before);
+
     refused(&db, older, &[], "already-back");
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+
     worker.complete(WorkTable::Outbox, message).await;
     assert_eq!(dead_letter(&db, older).await["recovery_status"], 3);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
@@ -325,6 +352,7 @@ async fn an_undone_replay_leaves_the_dead_letter_as_it_was(db: TestDatabase) {
         row(&db, "wh_outbox", "message_id", message).await,
         Value::Null
     );
+
     let after = dead_letter(&db, letter).await;
     assert_eq!(differing(&before, &after), Vec::<String>::new());
 }
@@ -335,14 +363,17 @@ async fn a_message_that_the_sweep_let_go_has_probably_run(db: TestDatabase) {
     done(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+
     worker.complete(WorkTable::Outbox, message).await;
     assert_eq!(
         dead_letter(&db, letter).await["recovery_status"],
         0,
         "the service forgot that it ran"
     );
+
     refused(&db, letter, &[OUT_OF_ORDER], "ran-since");
     done(&db, letter, &[OUT_OF_ORDER, "--again"]);
 }
@@ -360,8 +391,10 @@ async fn an_old_dead_letter_gets_back_what_its_envelope_says(db: TestDatabase) {
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let back = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(back["scope"]["t"], "acme");
+
     let envelope = back["envelope_type"].as_str().unwrap();
     assert!(
         envelope.starts_with("Whizbang.Core.Observability.MessageEnvelope`1[["),
@@ -375,9 +408,12 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
     done(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+
     worker.complete(WorkTable::Outbox, message).await;
+
     // What the service does when the tries of a dead letter are used up.
     for settle in [
         "mark_dead_letter_holding",
@@ -390,6 +426,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
             &[OUT_OF_ORDER, "--override-disposition"],
             "ran-since",
         );
+
         let words = [
             "dlq",
             "retry-by-service",
@@ -399,6 +436,7 @@ async fn whatever_its_status_a_message_that_ran_needs_a_flag(db: TestDatabase) {
         let output = change(&db, &words).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "ran-since", "{settle}");
     }
+
     change(
         &db,
         &[
@@ -418,6 +456,7 @@ async fn a_message_in_its_queue_is_left_alone_also_after_a_sweep(db: TestDatabas
     done(&db, letter, &[OUT_OF_ORDER]);
     db.scalar::<i32>("SELECT reset_dead_letters_for_generation('9.9')::int")
         .await;
+
     for verb in ["hold", "give-up", "retry-by-service"] {
         let output = change(&db, &["dlq", verb, &letter.to_string()]).expect_status(6);
         assert_eq!(output.json()["data"][0]["code"], "in-queue", "{verb}");
@@ -432,6 +471,7 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
         for age in ["-70m", "-60m", "-50m", "-40m", "-30m", "-20m", "-10m"] {
             all.push(db.insert(Row::outbox().stream(stream).at(age)).await);
         }
+
         let mut letters = Vec::new();
         for message in &all[1..5] {
             letters.push(
@@ -441,6 +481,7 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
                     .unwrap(),
             );
         }
+
         if bulk {
             let words = [
                 "replay",
@@ -450,13 +491,16 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
                 "--allow-lossy",
                 OUT_OF_ORDER,
             ];
+
             change(&db, &words).expect_status(0);
         } else {
             for letter in letters {
                 done(&db, letter, &[OUT_OF_ORDER]);
             }
         }
+
         assert_eq!(order(&db).await, all, "bulk: {bulk}");
+
         db.execute("DELETE FROM wh_outbox").await;
         db.execute("DELETE FROM wh_dead_letters").await;
     }
@@ -465,11 +509,13 @@ async fn messages_that_the_service_moved_keep_their_order_one_by_one(db: TestDat
 async fn the_order_in_which_messages_were_stored_wins_over_their_ids(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let ids = [0; 4].map(|_| Uuid::now_v7());
+
     // Ids are made before their rows are stored.
     let stored = [ids[0], ids[2], ids[1], ids[3]];
     for (id, age) in stored.into_iter().zip(["-40m", "-30m", "-20m", "-10m"]) {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
+
     let letter = promote(&db, ids[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(order(&db).await, stored);
@@ -479,6 +525,7 @@ async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let letter = db
         .insert(DeadLetter::outbox().source(event).stream(stream))
         .await;
@@ -494,6 +541,7 @@ async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
         "-o",
         "json",
     ];
+
     let output = Whizbang::new(&db)
         .args(words)
         .stdin("{}")
@@ -514,6 +562,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
         0,
         "else it would be held again at once"
     );
+
     change(
         &db,
         &[
@@ -523,7 +572,9 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
         ],
     )
     .expect_status(0);
+
     assert_eq!(dead_letter(&db, tried).await["recovery_attempts"], 1);
+
     let never = db
         .insert(
             DeadLetter::inbox()
@@ -533,6 +584,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
         .await;
     let output = change(&db, &["dlq", "retry-by-service", &never.to_string()]).expect_status(6);
     assert_eq!(output.json()["data"][0]["code"], "never-recovered");
+
     let item = refused(&db, never, &["--allow-lossy"], "service-only");
     assert!(
         !item["message"]
@@ -556,6 +608,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
     let output = change(&db, &words).expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
+
     let letter = output.json()["data"][0]["dead_letter_id"]
         .as_str()
         .unwrap()
@@ -563,6 +616,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
     let output = change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
+
     let mut worker = Worker::start(&db).await;
     worker.recover_due(10).await;
     assert!(
@@ -583,15 +637,18 @@ async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
         )
         .await;
     }
+
     let mut worker = Worker::start(&db).await;
     let first: Uuid = db
         .scalar("SELECT min(message_id::text)::uuid FROM wh_outbox")
         .await;
     let words = ["promote", "--generation", "1", &first.to_string()];
     let promoted = change(&db, &words).expect_status(0).json();
+
     for message in worker.claim(WorkTable::Outbox).await {
         worker.complete(WorkTable::Outbox, message).await;
     }
+
     let words = [
         "operation",
         "undo",
@@ -609,6 +666,7 @@ async fn the_partition_is_that_of_the_service(db: TestDatabase) {
         let partition: i32 = db
             .scalar(&format!("SELECT compute_partition('{stream}', 100)"))
             .await;
+
         db.insert(
             Row::outbox()
                 .stream(stream)
@@ -616,12 +674,14 @@ async fn the_partition_is_that_of_the_service(db: TestDatabase) {
         )
         .await;
     }
+
     let stream = Uuid::now_v7();
     let message = Uuid::now_v7();
     let letter = db
         .insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let expected: i32 = db
         .scalar(&format!("SELECT compute_partition('{stream}', 100)"))
         .await;

@@ -71,6 +71,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(stream)).await;
     done(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
+
     let ours = row(&db, "wh_outbox", "message_id", message).await;
     let theirs = row(&other, "wh_outbox", "message_id", message).await;
     assert_eq!(
@@ -79,6 +80,7 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     );
     assert_eq!(ours["envelope_type"], ENVELOPE_TYPE);
     assert_eq!(ours["scope"]["t"], "acme");
+
     same_dead_letter(&db, &other, id).await;
 
     // Without a stream there is no partition; the all-zero stream is none.
@@ -90,9 +92,11 @@ async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
     .await;
     done(&db, id, &[]);
     recover(&other, id).await;
+
     let ours = row(&db, "wh_outbox", "message_id", message).await;
     let theirs = row(&other, "wh_outbox", "message_id", message).await;
     let mut differing = differing(&ours, &theirs);
+
     // Here it is the second of its database.
     differing.retain(|name| name != "emission_position");
     assert_eq!(
@@ -110,8 +114,10 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     done(&db, id, &[]);
     recover(&other, id).await;
+
     let mut ours = inbox_row(&db, message).await;
     let theirs = inbox_row(&other, message).await;
+
     // Each database is a service of its own, which the trigger fills in.
     ours["source_service_id"] = theirs["source_service_id"].clone();
     let told = [
@@ -126,6 +132,7 @@ async fn an_inbox_row_equals_a_recovered_one(db: TestDatabase) {
         (&ours["handler_name"], &ours["is_event"]),
         (&"OrderPlacedHandler".into(), &true.into())
     );
+
     same_dead_letter(&db, &other, id).await;
 }
 
@@ -138,9 +145,11 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
         .stream(stream)
         .event(event);
     let (other, id) = twins(&db, letter).await;
+
     for db in [&db, &other] {
         db.insert(Row::stored_event(stream, 1).id(event)).await;
     }
+
     done(&db, id, &[OUT_OF_ORDER]);
     recover(&other, id).await;
     let table = WorkTable::Perspective;
@@ -150,6 +159,7 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
         differing(&ours, &theirs),
         differences(&db, &["partition_number"])
     );
+
     same_dead_letter(&db, &other, id).await;
 }
 
@@ -170,8 +180,10 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::broker().source(message)).await;
     done(&db, id, &[]);
+
     let ours = inbox_row(&db, message).await;
     assert_eq!(ours["handler_name"], "OrderPlacedHandler");
+
     recover(&other, id).await;
     let theirs = inbox_row(&other, message).await;
     let mut differences = differing(&ours, &theirs);
@@ -186,6 +198,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
             "scope"
         ]
     );
+
     same_dead_letter(&db, &other, id).await;
 }
 
@@ -196,8 +209,10 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     for db in [&db, &other] {
         db.insert(Row::deduplication(message, 3)).await;
     }
+
     let item = done(&db, id, &[]);
     screens.add_text("warnings", &item["warnings"]);
+
     recover(&other, id).await;
     let ours = row(&db, "wh_message_deduplication", "message_id", message).await;
     let theirs = row(&other, "wh_message_deduplication", "message_id", message).await;
@@ -207,6 +222,7 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     let message: Uuid =
         serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
     db.insert(Row::deduplication(message, 9)).await;
+
     let item = done(&db, again, &["--reset-observations"]);
     screens.add_text("warnings", &item["warnings"]);
     assert_eq!(

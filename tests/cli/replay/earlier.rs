@@ -44,6 +44,7 @@ async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
         .await;
         letters.push(letter);
     }
+
     letters.try_into().unwrap()
 }
 
@@ -89,6 +90,7 @@ async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatab
                 .leased_by(instance, "5m"),
         )
         .await;
+
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
 
     let promote = [
@@ -110,6 +112,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     let [first, second] = Message::events();
     first.send(&db).await;
     second.send(&db).await;
+
     let promote = |id: Uuid| {
         let words = [
             "promote",
@@ -119,6 +122,7 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
             "-o",
             "json",
         ];
+
         change(&db, &words).run().expect_status(0).json()["summary"]["operation_id"].clone()
     };
     let promotion = promote(second.id);
@@ -144,11 +148,13 @@ async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
             .run()
             .expect_status(0)
             .json();
+
         report["summary"]["operation_id"]
             .as_str()
             .unwrap()
             .to_owned()
     };
+
     let undo = |operation: &str| {
         change(&db, &["undo", operation])
             .run()
@@ -178,6 +184,7 @@ async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
         output.stdout
     );
     assert_eq!(outbox_rows(&db).await, 0);
+
     Screens::new().add(&output);
 
     change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER])
@@ -199,6 +206,7 @@ async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase)
             .unwrap()
             .contains(&second.to_string())
     );
+
     command(&db, &[third, second], &[]).run().expect_status(0);
 
     dead_stream(&db).await;
@@ -231,6 +239,7 @@ async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
             .json();
         assert_eq!(report["data"][0]["code"], "out-of-order", "{verb}");
     }
+
     change(&db, &["dlq", "unhold", "--all"])
         .run()
         .expect_status(0);
@@ -249,6 +258,7 @@ async fn projections_and_received_events_wait_too(db: TestDatabase) {
                 .stream(event.stream);
             letters.push(db.insert(letter).await);
         }
+
         db.insert(Row::cursor(events[0].stream, None)).await;
 
         refused(&db, letters[1], &[], "out-of-order");
@@ -278,6 +288,7 @@ async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
          DELETE FROM wh_dead_letters WHERE dead_letter_id = '{template}'"
     ))
     .await;
+
     let stream: Uuid = db
         .scalar("SELECT stream_id FROM wh_event_store LIMIT 1")
         .await;

@@ -31,6 +31,7 @@ fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
         "-o",
         "json",
     ];
+
     let ids = ids.iter().map(Uuid::to_string);
     let words = fixed
         .into_iter()
@@ -76,6 +77,7 @@ fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
         "-o",
         "json",
     ];
+
     let output = Whizbang::new(db)
         .args(words)
         .args([id.to_string()])
@@ -102,6 +104,7 @@ async fn inbox_row(db: &TestDatabase, id: Uuid) -> Value {
     let split: bool = db
         .scalar("SELECT to_regclass('wh_inbox_state') IS NOT NULL")
         .await;
+
     if let (true, Value::Object(inbox)) = (split, &mut inbox) {
         let Value::Object(state) = row(db, "wh_inbox_state", "message_id", id).await else {
             panic!("the state row is missing")
@@ -120,6 +123,7 @@ fn differing(one: &Value, other: &Value) -> Vec<String> {
         one.keys().collect::<Vec<_>>(),
         other.keys().collect::<Vec<_>>()
     );
+
     let mut names: Vec<String> = one
         .iter()
         .filter(|(name, value)| other[*name] != **value)

@@ -65,11 +65,13 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
         (&item["code"], &item["table"], &item["dead_letter_id"]),
         (&json!("ambiguous"), &json!(null), &json!(null))
     );
+
     let told = item["message"].as_str().unwrap();
     assert!(
         told.contains(&outbox.to_string()) && told.contains(&inbox.to_string()),
         "{told}"
     );
+
     done(&db, message, &["--table", "outbox"]);
     assert_eq!(
         dead_letter(&db, outbox).await["recovery_status"],
@@ -89,6 +91,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
                 .generation("1.0"),
         )
         .await;
+
     let newer = db
         .insert(DeadLetter::alone().source(message).at("-1h"))
         .await;
@@ -100,6 +103,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
             .contains(&older.to_string()),
         "{item}"
     );
+
     let item = done(
         &db,
         message,
@@ -110,6 +114,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         item["after"]["superseded"][0]["dead_letter_id"],
         json!(older)
     );
+
     let older = dead_letter(&db, older).await;
     assert_eq!(
         (
@@ -118,6 +123,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         ),
         (json!(4), json!(3))
     );
+
     // As every other decision writes it: when, who, what, why.
     let notes = older["operator_notes"].as_str().unwrap();
     assert!(notes.contains(&newer.to_string()), "{notes}");
@@ -148,6 +154,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
             .await;
         db.insert(DeadLetter::alone().source(message).at("-1h"))
             .await;
+
         let item = if comes_back {
             let item = refused(&db, message, &[], "older-incarnations");
             assert!(
@@ -157,6 +164,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
                     .contains(&older.to_string()),
                 "{item}"
             );
+
             done(&db, message, &["--supersede-older"])
         } else {
             let item = done(&db, message, &[]);
@@ -168,6 +176,7 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
         };
         let superseded = item["after"]["superseded"][0]["dead_letter_id"] == json!(older);
         assert_eq!(superseded, comes_back, "{item}");
+
         let after = dead_letter(&db, older).await["recovery_status"].clone();
         assert_eq!(after, if comes_back { 4 } else { status }, "{item}");
     }
@@ -200,12 +209,14 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
             .insert(letter().source(message).at("-2h").generation("1.0"))
             .await;
         let newer = db.insert(letter().source(message).at("-1h")).await;
+
         // The newer one goes back, the message runs, and the older one is all that is left of it.
         db.execute(&format!("SELECT recover_dead_letter('{newer}')"))
             .await;
         refused(&db, message, &[], "already-back");
         assert_eq!(worker.claim(table).await, [message]);
         assert!(worker.complete(table, message).await);
+
         let item = refused(&db, message, &[], "ran-since");
         assert!(
             item["message"]
@@ -214,6 +225,7 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
                 .contains(&newer.to_string()),
             "{item}"
         );
+
         refused(&db, older, &[], "ran-since");
         done(&db, older, &["--again"]);
         db.execute(&format!("DELETE FROM {}", table.name())).await;
@@ -229,6 +241,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
         "--override-disposition",
         "--again",
     ];
+
     let message = db.insert(Row::outbox()).await;
     let letters = [(); 2].map(|()| {
         let letter = promote(&db, message);
@@ -243,12 +256,14 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     for letter in letters {
         refused(&db, letter, &flags, "recovered");
     }
+
     let by_filter = |flags: &[&str]| {
         let words = ["replay", "--all", "--reason", "r", "--yes", "-o", "json"];
         Whizbang::new(&db).args(words).args(flags).run().json()["summary"]["matched"].clone()
     };
     assert_eq!(by_filter(&[]), 0);
     assert_eq!(by_filter(&flags), 0);
+
     Whizbang::new(&db)
         .args([
             "dlq",
@@ -259,6 +274,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
             "--yes",
         ])
         .run();
+
     refused(&db, message, &flags, "recovered");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
@@ -269,6 +285,7 @@ async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
         let id = work.key();
         let letter = table.dead_letter().source(work.key());
         db.insert(work).await;
+
         let letter = db.insert(letter).await;
         let output = replay(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(6);
         let item = &output.json()["data"][0];
@@ -282,6 +299,7 @@ async fn a_projection_item_that_is_there_under_another_id_is_refused(db: TestDat
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let holder = db
         .insert(Row::perspective_event().stream(stream).event(event))
         .await;
@@ -302,10 +320,12 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(Uuid::nil()).event(event))
         .await;
     refused(&db, letter, &[], "no-stream");
+
     let letter = db
         .insert(
             DeadLetter::perspective()
@@ -314,6 +334,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
         )
         .await;
     refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
+
     let envelope = json!({"event_id": "no id", "perspective_name": PERSPECTIVE});
     let letter = db
         .insert(
@@ -322,6 +343,7 @@ async fn a_projection_item_without_stream_or_event_is_refused(db: TestDatabase) 
                 .column("envelope", envelope),
         )
         .await;
+
     refused(&db, letter, &[OUT_OF_ORDER], "event-missing");
 }
 
@@ -366,6 +388,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
         "--yes",
     ];
     Whizbang::new(&db).args(hold).run().expect_status(0);
+
     let replay = |what: &[&str]| {
         let output = Whizbang::new(&db)
             .args(["replay", "--dry-run"])
@@ -379,6 +402,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
         );
         output
     };
+
     // Naming the message or selecting held letters shows intent.
     for named in [
         &[&*id][..],
@@ -387,6 +411,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     ] {
         screens.add(&replay(named));
     }
+
     screens.add(&replay(&["--all"]));
 }
 
@@ -394,6 +419,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
     let mut screens = Screens::per_era();
     let letter = db.insert(DeadLetter::alone()).await;
     done(&db, letter, &[]);
+
     if db.era() >= Era::E {
         refused(&db, letter, &[], "already-back");
         db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox")
@@ -403,6 +429,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
         screens.add_text("message", &item["message"]);
         db.execute("DELETE FROM wh_outbox").await;
     }
+
     let item = refused(&db, letter, &[], "recovered");
     screens.add_text("message", &item["message"]);
 }
@@ -419,6 +446,7 @@ async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
             "{item}"
         );
     }
+
     let letter = db.insert(DeadLetter::alone().status(9)).await;
     refused(&db, letter, &[], "unknown-status");
 }
@@ -445,6 +473,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
             "{item}"
         );
     }
+
     // Without its envelope nobody could receive what the event store has.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -453,6 +482,7 @@ async fn a_missing_body_is_refused_by_name(db: TestDatabase) {
         .stream(stream)
         .column("envelope", json!({"metadata": {}}));
     let letter = db.insert(letter).await;
+
     refused(
         &db,
         letter,
@@ -478,6 +508,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     for (table, column, limit) in [
         // Its envelope type, which is built around it, has to fit as well.
         (
@@ -492,6 +523,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         if db.era() >= Era::E && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
+
         let row = table.dead_letter().stream(stream).event(event);
         let fill = |letters: usize| match column {
             "message_type" => row.clone().message_type(&"ä".repeat(letters)),
@@ -509,6 +541,7 @@ async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) 
         };
         assert!(item["message"].as_str().unwrap().contains(told), "{item}");
         assert_eq!(db.checksum_wh_tables().await, before);
+
         let letter = db.insert(with(fill(limit))).await;
         done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     }
@@ -523,6 +556,7 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
+
     let letter = db
         .insert(DeadLetter::alone().column("dead_lettered_by", json!(mover)))
         .await;
@@ -543,6 +577,7 @@ async fn a_message_that_only_another_service_received_is_refused(db: TestDatabas
     )
     .await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
+
     refused(&db, letter, &["--assume-own"], "foreign");
 }
 
@@ -554,6 +589,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
         done(&db, letter, &["--assume-own"])["after"]["owner"],
         "unknown"
     );
+
     // By evidence it is ours: an instance of ours moved it, or its id arrived here.
     let instance = db.insert(Row::gone_instance()).await;
     let letter = db
@@ -576,8 +612,10 @@ async fn a_copy_elsewhere_is_named(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
         .await;
+
     let item = done(&db, letter, &[]);
     screens.add_text("warnings", &item["warnings"]);
+
     let copy: bool = db
         .scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters")
         .await;
@@ -594,6 +632,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
          VALUES ('{mover}', 'billing', 'host', 1, now(), now())"
     ))
     .await;
+
     let instance = db.insert(Row::live_instance()).await;
     let theirs = DeadLetter::alone()
         .source(message)
@@ -622,6 +661,7 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let letter = db.insert(dead()).await;
     let item = refused(&db, letter, &[], "died-again");
     screens.add_text("message", &item["message"]);
+
     // Another generation, another signature, a higher bound: no objection from this rule.
     for change in [
         "generation = 'next'",
@@ -634,8 +674,10 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
         command(&db, &[letter], &["--dry-run"])
             .run()
             .expect_status(0);
+
         let output = command(&db, &[letter], &["--dry-run"]).run();
         assert_eq!(output.json()["data"][0]["result"], "pending", "{change}");
+
         db.execute(&format!(
             "UPDATE wh_dead_letters SET generation = '{GENERATION}', error_text = E'{}' \
              WHERE dead_letter_id = '{first}'",
@@ -643,9 +685,12 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
         ))
         .await;
     }
+
     let output = command(&db, &[letter], &["--dry-run", "--max-incarnations", "3"]).run();
     assert_eq!(output.json()["data"][0]["result"], "pending");
+
     done(&db, letter, &["--again"]);
+
     // The service deletes recovered dead letters after days; our records still know.
     db.execute("DELETE FROM wh_dead_letters; DELETE FROM wh_outbox")
         .await;
@@ -673,6 +718,7 @@ async fn at_most_once_needs_its_own_flag(db: TestDatabase) {
             .contains("--break-at-most-once"),
         "{item}"
     );
+
     done(&db, letter, &[OUT_OF_ORDER, "--break-at-most-once"]);
 }
 
@@ -681,10 +727,12 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     refused(&db, letter, &[], "given-up");
     assert_eq!(db.checksum_wh_tables().await, before);
+
     let records: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.audit")
         .await;
     assert_eq!(records, 1);
+
     // A dry run changes nothing either, and leaves no record.
     command(&db, &[letter], &["--dry-run", "--override-disposition"])
         .run()
@@ -740,6 +788,7 @@ async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
             .column("commit_sequence", json!(null)),
     )
     .await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
@@ -759,6 +808,7 @@ async fn dlq_replay_is_the_same_command(db: TestDatabase) {
         db.insert(DeadLetter::alone()).await,
         db.insert(DeadLetter::alone()).await,
     ];
+
     let words = [
         "dlq",
         "replay",
@@ -769,6 +819,7 @@ async fn dlq_replay_is_the_same_command(db: TestDatabase) {
         "-o",
         "ids",
     ];
+
     let ids = letters.map(|id| id.to_string()).join("\n");
     let output = Whizbang::new(&db)
         .args(words)

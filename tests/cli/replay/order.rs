@@ -37,6 +37,7 @@ async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
+
     let item = refused(&db, letter, &[], "out-of-order");
     screens.add_text("message", &item["message"]);
     assert_eq!(
@@ -66,6 +67,7 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
+
     db.insert(
         Row::outbox()
             .id(second)
@@ -73,6 +75,7 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
             .leased_by(instance, "5m"),
     )
     .await;
+
     refused(&db, letter, &["--allow-lossy"], "out-of-order");
 }
 
@@ -83,6 +86,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::gone_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
+
     db.insert(
         Row::outbox()
             .id(second)
@@ -90,17 +94,21 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
             .leased_by(instance, "5m"),
     )
     .await;
+
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
     screens.add_text("message", &item["message"]);
+
     // The cursor of a projection tells all the same.
     let [first, second, before] = ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, None)).await;
+
     let later = Row::perspective_event()
         .stream(stream)
         .event(second.max(before));
     db.insert(later.leased_by(instance, "5m")).await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(first))
         .await;
@@ -112,6 +120,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
+
     // A recovered row is not flagged as an event, but the event store has it.
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(
@@ -121,10 +130,12 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
             .column("is_event", false),
     )
     .await;
+
     let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
         .run()
         .expect_status(0);
     assert!(!dry.stderr.contains(OUT_OF_ORDER), "{}", dry.stderr);
+
     db.insert(Row::outbox().stream(stream).column("is_event", false))
         .await;
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
@@ -141,6 +152,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
             .contains("--allow-out-of-order"),
         "{item}"
     );
+
     // A dry run lists the flag and exits 0.
     let dry = command(&db, &[letter], &["--dry-run"])
         .run()
@@ -150,6 +162,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
         "{}",
         dry.stderr
     );
+
     // On a terminal a yes at the prompt is enough.
     let words = [
         "replay",
@@ -162,8 +175,10 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     terminal.expect("may have already run");
     terminal.expect("replay 1 of 1?");
     terminal.send("y\r");
+
     let output = terminal.finish();
     assert_eq!(output.status, 0, "{}", output.stdout);
+
     // The same holds for a filter.
     db.insert(DeadLetter::outbox().destination("elsewhere"))
         .await;
@@ -189,11 +204,13 @@ async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(first))
         .await;
     let item = refused(&db, letter, &[], "out-of-order");
     screens.add_text("warnings", &item["warnings"]);
+
     done(&db, letter, &[OUT_OF_ORDER]);
 }
 
@@ -202,6 +219,7 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::cursor(stream, Some(first))).await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(second))
         .await;

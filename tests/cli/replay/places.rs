@@ -52,6 +52,7 @@ async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stre
         "DELETE FROM wh_outbox WHERE message_id = '{gone}'"
     ))
     .await;
+
     db.insert(Row::outbox().id(third).stream(stream).at("-5m"))
         .await;
 }
@@ -73,11 +74,13 @@ pub async fn dead_event(
 async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
+
     // Stored after the second one was, though its id is smaller.
     around_a_gap(&db, [first, second, third], stream).await;
     let letter = dead_event(&db, second, stream, 1, "-20m").await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
+
     // The original time is before the first row's: the nearest inside the gap is just behind that.
     assert_eq!(apart(&db, first, second).await, 1);
     assert!(apart(&db, second, third).await > 0);
@@ -86,11 +89,13 @@ async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
 async fn a_recorded_place_is_free_again(db: TestDatabase) {
     let [first, second] = ids();
     let stream = Uuid::now_v7();
+
     // Rows may be stored in another order than their ids were made in.
     db.insert(Row::outbox().id(first).stream(stream).at("-10m"))
         .await;
     db.insert(Row::outbox().id(second).stream(stream).at("-20m"))
         .await;
+
     let before = apart(&db, first, second).await;
     let letter = promote(&db, second);
     done(&db, letter, &[OUT_OF_ORDER]);
@@ -103,9 +108,11 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     for (id, age) in [(first, "-30m"), (second, "-20m"), (third, "-10m")] {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
+
     let letter = promote(&db, second);
     done(&db, letter, &[OUT_OF_ORDER]);
     let mut worker = Worker::start(&db).await;
+
     // Blocked, the message holds back what is behind it, and nothing before it.
     db.execute(&format!(
         "UPDATE wh_outbox SET scheduled_for = now() + interval '1 hour' \
@@ -115,10 +122,12 @@ async fn a_worker_takes_it_between_its_neighbours(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, [first]);
     assert!(worker.complete(WorkTable::Outbox, first).await);
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
+
     db.execute(&format!(
         "UPDATE wh_outbox SET scheduled_for = NULL WHERE message_id = '{second}'"
     ))
     .await;
+
     let claimed = worker.claim(WorkTable::Outbox).await;
     assert!(claimed.contains(&second), "{claimed:?}");
     assert!(worker.complete(WorkTable::Outbox, second).await);
@@ -137,11 +146,13 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
             .scheduled_in("5m"),
     )
     .await;
+
     let letter = db
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
     done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert!(apart(&db, first, second).await > 0);
+
     let mut worker = Worker::start(&db).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
@@ -159,11 +170,13 @@ async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uu
             .at("2026-01-05T10:00:00.000000Z"),
     )
     .await;
+
     db.insert(Row::outbox().id(third).stream(stream).at(time))
         .await;
     let letter = db
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
+
     (
         done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]),
         second,
@@ -209,6 +222,7 @@ async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
         db.insert(Row::outbox().id(id).stream(stream).at("-5m"))
             .await;
     }
+
     let letter = promote(&db, second);
     let item = done(&db, letter, &[OUT_OF_ORDER, "--at-tail"]);
     assert_eq!(item["after"]["placed"], "tail");
@@ -224,16 +238,20 @@ async fn several_of_one_stream_keep_their_order(db: TestDatabase) {
     {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
+
     let dead: Vec<Uuid> = [4, 1, 2].map(|index| promote(&db, all[index])).to_vec();
     let output = command(&db, &dead, &[OUT_OF_ORDER]).run().expect_status(0);
     assert_eq!(output.json()["summary"]["done"], 3);
+
     let order: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
         .await;
     assert_eq!(order, all);
+
     let distinct: i64 = db
         .scalar("SELECT count(DISTINCT created_at) FROM wh_outbox")
         .await;
+
     assert_eq!(distinct, 6);
 }
 
@@ -248,6 +266,7 @@ async fn finished_rows_are_no_neighbours(db: TestDatabase) {
             .processed("0s"),
     )
     .await;
+
     let letter = db
         .insert(DeadLetter::outbox().source(second).stream(stream))
         .await;
@@ -265,6 +284,7 @@ async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
         "UPDATE wh_outbox SET coalesce_group = 'g', scheduled_for = now() + interval '1 minute'",
     )
     .await;
+
     let letter = dead_event(&db, second, stream, 1, "-20m").await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "between");
@@ -283,6 +303,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
                 .await,
         );
     }
+
     let letter = promote(&db, items[1]);
     done(&db, letter, &[OUT_OF_ORDER]);
     db.execute(&format!(
@@ -305,6 +326,7 @@ async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
         ),
         (json!(null), json!("no-order"))
     );
+
     let message: Uuid = serde_json::from_value(item["message_id"].clone()).unwrap();
     assert!(row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
 }
@@ -314,6 +336,7 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().id(first).stream(stream).at("-infinity"))
         .await;
+
     db.insert(
         Row::outbox()
             .id(second)
@@ -321,6 +344,7 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
             .at("294276-12-31T23:59:59Z"),
     )
     .await;
+
     let letter = promote(&db, second);
     db.insert(Row::outbox().id(third).stream(stream).at("infinity"))
         .await;
@@ -328,6 +352,7 @@ async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
         done(&db, letter, &[OUT_OF_ORDER])["after"]["placed"],
         "between"
     );
+
     let order: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY created_at) FROM wh_outbox")
         .await;

@@ -46,14 +46,17 @@ async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
 async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) {
     let all: [Uuid; 5] = ids();
     let stream = Uuid::now_v7();
+
     // The three in the middle were stored before the first: each belongs directly behind it.
     for (id, age) in [(all[0], "-10m"), (all[4], "-5m")] {
         db.insert(Row::outbox().id(id).stream(stream).at(age)).await;
     }
+
     let mut letters = Vec::new();
     for (version, id) in (1..).zip(&all[1..4]) {
         letters.push(dead_event(&db, *id, stream, version, "-20m").await);
     }
+
     let commands: Vec<_> = letters
         .iter()
         .map(|&letter| {
@@ -72,6 +75,7 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
     let order: Vec<Uuid> = db
         .scalar("SELECT array_agg(message_id ORDER BY created_at, message_id) FROM wh_outbox")
         .await;
+
     if db.era() < Era::D {
         assert_eq!(
             db.scalar::<i64>("SELECT count(DISTINCT created_at) FROM wh_outbox")
@@ -79,7 +83,9 @@ async fn operators_at_once_place_messages_of_one_stream_apart(db: TestDatabase) 
             5
         );
     }
+
     assert_eq!(order[0], all[0]);
+
     // Whoever came late may have found no gap left, and says so; the others are in order.
     let tails: Vec<Uuid> = outputs
         .iter()
@@ -101,10 +107,12 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
         )))
         .await
         .unwrap();
+
     let command = command(&db, &[letter], &["--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
+
     let output = running.wait().expect_status(6);
     let code = if db.era() >= Era::E {
         "already-back"
@@ -125,6 +133,7 @@ async fn wait_for_lock(db: &TestDatabase) {
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     panic!("nobody waits for a lock");
 }
 
@@ -150,9 +159,11 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let letter = db
         .insert(DeadLetter::perspective().stream(stream).event(event))
         .await;
+
     // The same item under another work id, not committed yet: the plan cannot see it.
     let mut service = db.connect().await;
     service.execute("BEGIN").await.unwrap();
@@ -161,10 +172,12 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
         .event(event)
         .insert(&mut service)
         .await;
+
     let command = command(&db, &[letter], &[OUT_OF_ORDER, "--lock-timeout", "20s"]);
     let running = command.spawn();
     wait_for_lock(&db).await;
     service.execute("COMMIT").await.unwrap();
+
     let output = running.wait().expect_status(6);
     let code = if db.era() >= Era::E {
         "server-refused"
@@ -178,6 +191,7 @@ async fn an_item_that_appears_meanwhile_is_not_marked_recovered(db: TestDatabase
             .await,
         1
     );
+
     refused(&db, letter, &[OUT_OF_ORDER], "unique-conflict");
 }
 
@@ -189,6 +203,7 @@ async fn a_locked_dead_letter_ends_in_a_conflict(db: TestDatabase) {
         .execute("SELECT FROM wh_dead_letters FOR UPDATE")
         .await
         .unwrap();
+
     let output = command(&db, &[letter], &["--lock-timeout", "100ms"]).run();
     output.expect_status(6);
     service.execute("ROLLBACK").await.unwrap();
@@ -204,6 +219,7 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
         "ALTER TABLE wh_outbox ADD CHECK (message_id <> '{bad}')"
     ))
     .await;
+
     let json = command(&db, &[bad_letter, good_letter], &[OUT_OF_ORDER])
         .run()
         .expect_status(3)
@@ -221,6 +237,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::active_stream(stream, Some(instance))).await;
+
     let letter = db.insert(DeadLetter::outbox().stream(stream)).await;
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
     listener
@@ -228,6 +245,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         .await
         .unwrap();
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let ring = tokio::time::timeout(Duration::from_secs(10), async {
         loop {
             let ring = listener.recv().await.unwrap();
@@ -237,5 +255,6 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             }
         }
     });
+
     ring.await.unwrap();
 }

@@ -42,6 +42,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         .status(32_771)
         .at("-2h")
         .column("flags", 8);
+
     let row_in = if db.era() >= Era::D {
         row_in.column("priority", 40)
     } else {
@@ -49,6 +50,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
     };
     let id = db.insert(row_in).await;
     let before = row(&db, "wh_outbox", "message_id", id).await;
+
     // From era E on the message keeps its own.
     let lowered = if db.era() >= Era::E { 40 } else { 250 };
     for (flags, priority) in [
@@ -58,6 +60,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
         let letter = promote(&db, id);
         let item = done(&db, letter, flags);
         assert_eq!(item["lost"], json!([]), "{item}");
+
         let after = row(&db, "wh_outbox", "message_id", id).await;
         let mut expected = vec!["attempts", "error", "failure_reason", "status"];
         if db.era() >= Era::D {
@@ -66,6 +69,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
                 expected.insert(3, "priority");
             }
         }
+
         if db.era() >= Era::E {
             // The service assigns a new partition and a position, and links the row to its dead
             // letter.
@@ -73,6 +77,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             expected.extend((db.era() == Era::EPlus).then_some("emission_position"));
             expected.sort_unstable();
         }
+
         // The second time the row begins from what the first replay left.
         assert_eq!(differing(&before, &after), expected);
         assert_eq!(after["status"], if db.era() >= Era::E { 1 } else { 3 });
@@ -80,12 +85,14 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             (after["attempts"].clone(), after["error"].clone()),
             (json!(0), Value::Null)
         );
+
         if db.era() >= Era::D && priority == 250 {
             db.execute(&format!(
                 "UPDATE wh_outbox SET priority = 40 WHERE message_id = '{id}'"
             ))
             .await;
         }
+
         db.execute(&format!(
             "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"
         ))
@@ -104,6 +111,7 @@ async fn a_promoted_inbox_row_comes_back_as_it_was(db: TestDatabase) {
     let before = inbox_row(&db, id).await;
     let letter = promote(&db, id);
     done(&db, letter, &[]);
+
     let after = inbox_row(&db, id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
     if db.era() >= Era::D {
@@ -117,12 +125,14 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let row_in = Row::perspective_event()
         .stream(stream)
         .event(event)
         .failed("boom")
         .attempts(10)
         .at("-2h");
+
     let id = db
         .insert(row_in.failures(10).column("partition_number", 17))
         .await;
@@ -130,11 +140,13 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     let before = row(&db, table.name(), table.key(), id).await;
     let letter = promote(&db, id);
     done(&db, letter, &[OUT_OF_ORDER]);
+
     let after = row(&db, table.name(), table.key(), id).await;
     let mut expected = vec!["attempts", "error", "failure_reason", "status"];
     if db.era() >= Era::D {
         expected.push("failures");
     }
+
     if db.era() >= Era::E {
         // The service recreates the row with a partition, a version and a link to its dead letter.
         expected.extend([
@@ -142,12 +154,14 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
             "partition_number",
             "recovered_from_dead_letter_id",
         ]);
+
         // In E+, a trigger gave the original row its version too.
         expected.extend((db.era() == Era::E).then_some("stream_version"));
     } else {
         assert_eq!(after["partition_number"], 17);
         expected.extend((db.era() == Era::D).then_some("priority"));
     }
+
     expected.sort_unstable();
     assert_eq!(differing(&before, &after), expected);
     assert_eq!(after["status"], 1);
@@ -163,6 +177,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     let id = db.insert(row_in).await;
     promote(&db, id);
     done(&db, id, &[OUT_OF_ORDER]);
+
     let after = row(&db, "wh_outbox", "message_id", id).await;
     assert!(after["scheduled_for"].is_null(), "{after}");
     assert!(after["coalesce_group"].is_null(), "{after}");
@@ -175,15 +190,18 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(event)).await;
+
         let row = || table.row().id(Uuid::now_v7()).stream(stream).event(event);
         kept.push(row().parked());
         if table != WorkTable::Perspective {
             kept.push(row().scheduled_in("2h"));
         }
     }
+
     if db.era() != Era::B {
         kept.push(Row::outbox().column("coalesce_group", "burst"));
     }
+
     for row in kept {
         let id = db.insert(row).await;
         let words = [
@@ -196,6 +214,7 @@ async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: Te
             "-o",
             "json",
         ];
+
         let output = Whizbang::new(&db)
             .args(words)
             .args([id.to_string()])
@@ -224,6 +243,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             ))
             .await;
             promote(&db, id);
+
             if db.era() >= Era::E && metadata == "null" {
                 // The service's function treats it as missing. We detect that and change nothing.
                 assert_eq!(
@@ -232,8 +252,10 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
                 );
                 continue;
             }
+
             let item = done(&db, id, &[OUT_OF_ORDER]);
             assert_eq!(item["lost"], json!([]));
+
             let scope = scope.filter(|_| db.era() < Era::E);
             let after: (String, Option<String>) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
                 "SELECT metadata::text, scope::text FROM {name} WHERE message_id = '{id}'"
@@ -248,6 +270,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
             );
         }
     }
+
     // From the event store, where nothing of ours was there before.
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
@@ -259,6 +282,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     db.insert(DeadLetter::outbox().source(message).stream(stream))
         .await;
     done(&db, message, &[]);
+
     let scope: Option<String> = db
         .scalar(&format!(
             "SELECT scope::text FROM wh_outbox WHERE message_id = '{message}'"
@@ -277,6 +301,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     let whole = json!({"p": {"from": "the store"}, "h": []});
     db.insert(event.column("flags", 9).body(whole.clone()))
         .await;
+
     let letter = DeadLetter::outbox().source(message).stream(stream);
     let letter = db
         .insert(letter.column("envelope", json!({"metadata": {"hops": 2}})))
@@ -284,6 +309,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     let item = done(&db, letter, &[]);
     assert_eq!(item["after"]["restored_from"], "event-store");
     screens.add_text("warnings", &item["warnings"]);
+
     let after = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(after["scope"], json!({"t": "acme", "u": "u-7001"}));
     assert_eq!(
@@ -305,6 +331,7 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
         let stream = Uuid::now_v7();
         db.insert(Row::stored_event(stream, 1).id(message).body(whole.clone()))
             .await;
+
         let letter = DeadLetter::outbox().source(message).stream(stream);
         letters.push((
             message,
@@ -312,12 +339,14 @@ async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_tab
                 .await,
         ));
     }
+
     db.execute(&format!(
         "ALTER TABLE wh_event_store ADD COLUMN event_data jsonb;
          UPDATE wh_event_store SET event_data = '{whole}' WHERE event_id = '{inline}';
          DELETE FROM wh_event_body WHERE event_id = '{inline}'"
     ))
     .await;
+
     for (message, letter) in letters {
         done(&db, letter, &[]);
         assert_eq!(
@@ -335,10 +364,12 @@ async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
             .column("is_event", false),
     )
     .await;
+
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     let item = done(&db, letter, &[OUT_OF_ORDER]);
     assert_eq!(item["lost"], json!(["flags", "status", "created_at"]));
+
     let after = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(
         (&after["envelope_type"], &after["scope"]["t"]),
@@ -359,6 +390,7 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     let replayed = done(&db, event, &[]);
     assert_eq!(replayed["after"]["inferred"], json!(["flags", "is_event"]));
     screens.add_text("warnings", &replayed["warnings"]);
+
     refused(&db, unknown, &[], "kind-lost");
     let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();
     assert!(lost.contains("is_event"), "{lost}");
@@ -386,6 +418,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
                  WHERE message_id = '{id}' AND before IS NOT NULL"
             ))
             .await;
+
         done(&db, id, &[]);
         let kept_now: bool = db
             .scalar(&format!(
@@ -393,6 +426,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
             ))
             .await;
         assert_eq!(kept_now, kept, "{age}");
+
         let fresh: bool = db
             .scalar(&format!(
                 "SELECT received_at > now() - interval '1 minute' FROM wh_inbox \
@@ -400,6 +434,7 @@ async fn an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time(db: Tes
             ))
             .await;
         assert_eq!(fresh, !kept, "{age}");
+
         if db.era() >= Era::D {
             let same: bool = db
                 .scalar(&format!(
@@ -422,6 +457,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
         "[]".to_owned(),
         format!(r#"{{"large": "{}"}}"#, "x".repeat(4 * 1024 * 1024)),
     ];
+
     for (table, letter) in [
         ("wh_outbox", DeadLetter::outbox()),
         ("wh_inbox", DeadLetter::broker()),
@@ -430,6 +466,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
             if db.era() >= Era::E && (table == "wh_inbox" || body == "null") {
                 continue; // By the service alone, and to its own function a body of JSON null is none.
             }
+
             let message = Uuid::now_v7();
             let id = db
                 .insert(letter.clone().id(Uuid::now_v7()).source(message))
@@ -446,6 +483,7 @@ async fn the_text_of_a_body_never_changes(db: TestDatabase) {
             .execute(&mut connection)
             .await
             .unwrap();
+
             done(&db, id, &[OUT_OF_ORDER, "--allow-lossy"]);
             let (same, size): (bool, i32) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
                 "SELECT event_data::text = $2::text::jsonb::text

@@ -39,12 +39,14 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let message = db.insert(table.row().stream(stream).event(event)).await;
     if schema == BILLING {
         let halves: &[&str] = match (table, db.era()) {
             (WorkTable::Inbox, Era::D | Era::E | Era::EPlus) => &["wh_inbox_state", "wh_inbox"],
             (table, _) => &[table.name()],
         };
+
         for name in halves {
             db.execute(&format!(
                 "WITH moved AS (DELETE FROM {SCHEMA}.{name} WHERE {key} = '{message}' RETURNING *)
@@ -54,6 +56,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
             .await;
         }
     }
+
     let words = [
         "promote",
         "--schema",
@@ -66,11 +69,13 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
         "-o",
         "json",
     ];
+
     let output = Whizbang::new(db)
         .args(words)
         .args([message.to_string()])
         .run()
         .expect_status(0);
+
     (
         message,
         serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap(),
@@ -98,6 +103,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
             let output = command(&db, &[letter], &[]).run().expect_status(6).json();
             assert_eq!(output["data"][0]["code"], "not-found");
         }
+
         copy(&db, letter, BILLING, SCHEMA).await;
         let before = db.checksum_wh_tables().await;
         for id in [letter, message] {
@@ -113,6 +119,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
                 format!("it belongs to another service: promoted in service '{BILLING}'");
             assert_eq!(item["message"], json!(expected), "{table:?}");
         }
+
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");
     }
 }
@@ -124,6 +131,7 @@ async fn what_we_promoted_is_ours_whoever_else_has_a_copy(db: TestDatabase) {
         copy(&db, letter, SCHEMA, BILLING).await;
         let item = done(&db, letter, &[OUT_OF_ORDER]);
         assert_eq!(item["after"]["owner"], "own", "{item}");
+
         if db.era() != Era::B {
             assert!(item["warnings"].to_string().contains(BILLING), "{item}");
         }

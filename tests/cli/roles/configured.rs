@@ -52,6 +52,7 @@ async fn database() -> TestDatabase {
            INSERT INTO billing.charges VALUES ('{SAGA}')"#
     ))
     .await;
+
     db
 }
 
@@ -60,9 +61,11 @@ async fn an_operator_can_check_replay_and_repair() {
     let db = database().await;
     let operator = Role::new(&db, CONFIG, OPERATOR).await;
     assert_eq!(operator.complaints(), [] as [Value; 0]);
+
     operator
         .run(&["invariant", "check", "charged-twice"])
         .expect_status(0);
+
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     operator
         .change(&[
@@ -73,6 +76,7 @@ async fn an_operator_can_check_replay_and_repair() {
             &letter,
         ])
         .expect_status(0);
+
     operator
         .change(&["saga", "compensate", SAGA])
         .expect_status(0);
@@ -88,6 +92,7 @@ async fn a_reader_gets_only_what_the_queries_read() {
         reader.run(&["saga", "show", SAGA]).expect_status(0).json()["data"][0]["state"],
         "PAID"
     );
+
     let granted = format!(
         "SELECT string_agg(privilege_type || ' ' || table_name, ', ' ORDER BY table_name)
           FROM information_schema.table_privileges
@@ -109,6 +114,7 @@ async fn doctor_prints_the_grants_that_a_new_saga_needs() {
         ..Role::new(&db, "", OPERATOR).await
     };
     operator.follow_doctor();
+
     operator
         .change(&["saga", "compensate", SAGA])
         .expect_status(0);

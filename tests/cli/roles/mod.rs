@@ -74,6 +74,7 @@ impl<'a> Role<'a> {
                 .any(|finding| finding["check"] == "privileges"),
             "{report}"
         );
+
         let checks = [
             "era",
             "unknown-schema",
@@ -81,6 +82,7 @@ impl<'a> Role<'a> {
             "functions",
             "privileges",
         ];
+
         let complains = |finding: &&Value| {
             // A check that a missing grant stops is a problem, whatever its name.
             finding["status"] == "problem"
@@ -101,6 +103,7 @@ impl<'a> Role<'a> {
             .filter(|text| text.starts_with("GRANT "))
             .collect();
         assert!(!grants.is_empty(), "{complaints:#?}");
+
         self.db.psql(&grants.join("\n")).expect_status(0);
         assert_eq!(self.complaints(), [] as [Value; 0]);
     }
@@ -142,6 +145,7 @@ async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
         ))
         .await;
         role.follow_doctor();
+
         let writes = format!(
             "SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')"
         );
@@ -162,6 +166,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
          INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)",
     )
     .await;
+
     db.insert(DeadLetter::outbox()).await;
     let operator = Role::new(&db, "", OPERATOR).await;
     let planned = operator
@@ -175,10 +180,12 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
         .run(&["dlq", "list"])
         .expect_status(0);
     assert_eq!(listed.json()["data"].as_array().unwrap().len(), 1);
+
     let approved = Role::new(&db, "", APPROVER)
         .await
         .change(&["operation", "approve", operation])
         .expect_status(0);
+
     for output in [listed, approved] {
         let warnings = warnings(&output);
         assert!(
@@ -186,6 +193,7 @@ async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
             "{warnings:?}"
         );
     }
+
     assert_eq!(
         operator
             .change(&["operation", "apply", operation])

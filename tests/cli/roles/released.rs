@@ -17,6 +17,7 @@ use crate::support::template;
 async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> Role<'a> {
     let role = Role::without_grants(db, "").await;
     db.psql(&release.grants(file, &role.name)).expect_status(0);
+
     // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases
     // relied on that default for `audit verify` too.
     db.execute(&format!(
@@ -46,6 +47,7 @@ async fn reads_work(role: &Role<'_>) {
     role.db
         .insert(DeadLetter::outbox().source(id).stream(id))
         .await;
+
     let id = id.to_string();
     for args in READS.iter().filter(|args| !args.contains(&"--raw")) {
         let args: Vec<&str> = args
@@ -56,6 +58,7 @@ async fn reads_work(role: &Role<'_>) {
         assert_eq!(output.status, 0, "{args:?}: {}", output.stderr);
         skipped(&output);
     }
+
     let checked = role.run(&["check"]);
     skipped(&checked);
     assert_eq!(
@@ -73,6 +76,7 @@ async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
     let stream = Uuid::now_v7();
     let id = role.db.insert(Row::stored_event(stream, 1)).await;
     role.db.insert(Row::outbox().id(id).stream(stream)).await;
+
     let id = id.to_string();
     let run = |command: &&[&str]| {
         let output = role.change(&[*command, &[&*id]].concat());
@@ -84,6 +88,7 @@ async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
         assert_eq!(output.json()["summary"]["done"], 1, "{command:?}");
         skipped(&output)
     };
+
     commands.iter().map(run).collect()
 }
 
@@ -107,6 +112,7 @@ async fn an_operator_of_130171d_keeps_working() {
     ))
     .await;
     reads_work(&role).await;
+
     // The upgraded service's own functions need more grants for a replay.
     changes_work(&role, &CHANGES[..5]).await;
     role.follow_doctor();
@@ -119,6 +125,7 @@ async fn an_operator_of_1f0b279_keeps_working() {
     let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
     reads_work(&role).await;
     changes_work(&role, &CHANGES[..5]).await;
+
     // The fixture was printed for a schema without these tables. The service's own recovery
     // function uses them, so that release needed the grants too.
     let tables = "wh_stream_lifecycle, wh_stream_type_policies";
@@ -132,6 +139,7 @@ async fn an_operator_of_1f0b279_keeps_working() {
         Some(&1),
         "replay skips its new checks"
     );
+
     role.follow_doctor();
     assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
 }
@@ -176,6 +184,7 @@ async fn an_approver_keeps_working(release: Release) {
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)")
         .await;
     db.insert(DeadLetter::outbox()).await;
+
     let operator = granted_by(&db, release, "grants-operator.sql").await;
     let planned = operator
         .change(&["dlq", "hold", "--all"])

@@ -40,6 +40,7 @@ async fn a_requester_cannot_reach_another_service() {
     team.db
         .execute(&format!("GRANT USAGE ON SCHEMA {BILLING} TO {role}"))
         .await;
+
     for table in [
         "wh_outbox",
         "wh_inbox",
@@ -51,10 +52,12 @@ async fn a_requester_cannot_reach_another_service() {
             refused(),
             "without {table}"
         );
+
         team.db
             .execute(&format!("GRANT SELECT ON {BILLING}.{table} TO {role}"))
             .await;
     }
+
     assert_eq!(submit(&team.requester, BILLING).await, Ok(()));
 }
 
@@ -68,9 +71,11 @@ async fn row_security_cannot_be_bypassed_through_a_runner() {
             team.runner.name
         ))
         .await;
+
     let _runner = team.start_runner().await;
 
     assert_eq!(submit(&team.requester, SCHEMA).await, refused());
+
     team.request(&["dlq", "hold", "--all"]).expect_status(9);
     team.request(&["dlq", "hold", "--all", "--partial-view"])
         .expect_status(9);
@@ -112,6 +117,7 @@ async fn a_requester_and_a_runner_of_c641d06_keep_working() {
         runner,
     };
     team.db.insert(DeadLetter::alone()).await;
+
     let _runner = team.start_runner().await;
 
     team.request(&["dlq", "hold", "--all"]).expect_status(0);
@@ -132,6 +138,7 @@ async fn public_may_not_execute_a_trigger_function_that_runs_as_its_owner() {
         "test",
         "--yes",
     ];
+
     crate::support::command::Whizbang::new(&db)
         .by_owner()
         .args(migrate)

@@ -30,11 +30,13 @@ async fn each_was_replayed_once(team: &Team) {
             .await,
         12
     );
+
     let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
     assert_eq!(
         team.db.scalar::<Vec<String>>(recorded).await,
         ["settled 12"]
     );
+
     team.audit_log_is_intact();
 }
 
@@ -48,6 +50,7 @@ async fn without_a_runner_nothing_is_left_to_run_later() {
         "{}",
         output.stderr
     );
+
     team.change(&["dlq", "hold", &id, "--dry-run"])
         .run()
         .expect_status(0);
@@ -76,6 +79,7 @@ async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
             .stderr
             .contains("nothing was changed")
     );
+
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
@@ -91,9 +95,11 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
             .expect_status(0)
     };
     assert_eq!(once().stderr, "");
+
     let ids = team.dead_letters(2).await;
     let late = team.change(&["dlq", "hold", &ids[0], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+
     let command: String = team
         .db
         .scalar("SELECT command::text FROM whizbang_operator.requests")
@@ -102,12 +108,14 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
         .execute("UPDATE whizbang_operator.requests SET expires_at = now()")
         .await;
     assert!(late.wait().expect_status(8).stderr.contains("expired"));
+
     // As if its requester had gone away instead of withdrawing it.
     team.db
         .execute(&format!(
             "UPDATE whizbang_operator.requests SET state = 'waiting', command = '{command}'"
         ))
         .await;
+
     let in_time = team.change(&["dlq", "hold", &ids[1], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 2")).await;
     once();
@@ -121,12 +129,14 @@ async fn the_operation_continues_without_its_requester() {
     let _runner = team.start_runner().await;
     let requester = slow_replay(&team).await;
     requester.signal(Signal::SIGINT);
+
     let output = requester.wait().expect_status(130);
     assert!(
         output.stderr.contains("the request stays with the runner"),
         "{}",
         output.stderr
     );
+
     each_was_replayed_once(&team).await;
 }
 
@@ -135,11 +145,13 @@ async fn a_requester_can_stop_a_running_operation() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(30).await;
+
     let args = [
         "dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes",
     ];
     let requester = team.change(&args).spawn();
     team.db.until(&format!("SELECT ({HELD}) > 0")).await;
+
     let id: String = team
         .db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
@@ -156,18 +168,21 @@ async fn a_second_runner_finishes_what_a_killed_one_started() {
     let requester = slow_replay(&team).await;
     first.running.signal(Signal::SIGKILL);
     first.running.wait();
+
     let _second = team.start_runner().await;
     // Skip the ten seconds for which a silent runner keeps its requests.
     let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
                   WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests
                     WHERE attempts = 1)";
     team.db.execute(silent).await;
+
     let summary = requester.wait().expect_status(0).json()["summary"].clone();
     assert_eq!(
         (summary["matched"].as_i64(), summary["done"].as_i64()),
         (Some(12), Some(12)),
         "{summary}"
     );
+
     each_was_replayed_once(&team).await;
 }
 
@@ -177,6 +192,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
     let first = team.start_runner().await;
     let requester = slow_replay(&team).await;
     first.running.signal(Signal::SIGSTOP);
+
     let _second = team.start_runner().await;
     let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
                     WHERE runner_id IN (
@@ -184,6 +200,7 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
                     WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
                   FOR UPDATE SKIP LOCKED)";
     team.db.execute(silent).await;
+
     // If it was frozen in the middle of a poll, that transaction has to end first.
     for _ in 0..20 {
         if team
@@ -193,8 +210,10 @@ async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
         {
             break;
         }
+
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
     }
+
     first.running.signal(Signal::SIGCONT);
     requester.wait().expect_status(0);
     each_was_replayed_once(&team).await;
@@ -207,8 +226,10 @@ async fn a_runner_hands_over_at_once_when_it_is_terminated() {
     let requester = slow_replay(&team).await;
     first.running.signal(Signal::SIGTERM);
     first.running.wait().expect_status(0);
+
     let alive = "SELECT count(*) FROM whizbang_operator.runners WHERE expected_until > now()";
     assert_eq!(team.db.scalar::<i64>(alive).await, 0);
+
     let _second = team.start_runner().await;
     requester.wait().expect_status(0);
     each_was_replayed_once(&team).await;
@@ -238,6 +259,7 @@ async fn two_runners_execute_each_request_once() {
             .await,
         10
     );
+
     team.audit_log_is_intact();
 }
 
@@ -252,6 +274,7 @@ async fn a_runner_reconnects_and_continues() {
     );
     team.db.execute(&cut).await;
     requester.wait().expect_status(0);
+
     each_was_replayed_once(&team).await;
 }
 
@@ -260,6 +283,7 @@ async fn a_runner_reconnects_and_continues() {
 async fn a_runner_works_through_a_transaction_pooler() {
     let team = Team::new().await;
     let runner = Whizbang::new(&team.db).args(["runner"]);
+
     // The pooler logs in with the operator's role.
     let operator = url::Url::parse(&team.db.operator_tcp_url()).unwrap();
     team.db
@@ -269,6 +293,7 @@ async fn a_runner_works_through_a_transaction_pooler() {
             operator.username()
         ))
         .await;
+
     let pooler = Pooler::new(&team.db);
     let _runner = team
         .start(runner.env("WHIZBANG_DATABASE_URL", pooler.url()))
@@ -306,6 +331,7 @@ async fn a_takeover_of_a_plan_does_not_start_another_canary() {
         .run()
         .expect_status(0)
         .stdout;
+
     fail_the_canary_between_runners(&team, first, &["operation", "apply", plan.trim()]).await;
 }
 
@@ -318,6 +344,7 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
     team.db.until("SELECT count(*) = 2 FROM wh_outbox").await;
     first.running.signal(Signal::SIGTERM);
     first.running.wait();
+
     let fail = [
         "promote",
         "--table",
@@ -332,6 +359,7 @@ async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[
         "--yes",
     ];
     Whizbang::new(&team.db).args(fail).run().expect_status(0);
+
     let _second = team.start_runner().await;
     let output = requester.wait();
     assert!(
@@ -353,6 +381,7 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     let requester = slow_replay(&team).await;
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
+
     let id: String = team
         .db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
@@ -370,6 +399,7 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
             .stderr
             .contains("nothing was changed")
     );
+
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
@@ -388,6 +418,7 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     let requester = slow_replay(&team).await;
     runner.running.signal(Signal::SIGKILL);
     runner.running.wait();
+
     let id: String = team
         .db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
@@ -406,6 +437,7 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
             .stderr
             .contains("no other runner will continue it")
     );
+
     requester.wait().expect_status(6);
     team.command(&team.runner, &["runner", "--once"])
         .run()
@@ -416,6 +448,7 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
             .await
             < 12
     );
+
     let states = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
     assert_eq!(team.db.scalar::<Vec<String>>(states).await, ["cancelled"]);
 }
@@ -425,6 +458,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     let team = Team::new().await;
     let runner = team.start_runner().await;
     team.dead_letters(2).await;
+
     let plan = team
         .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
@@ -432,12 +466,14 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
         .stdout;
     runner.running.signal(Signal::SIGTERM);
     runner.running.wait();
+
     let once = || {
         team.command(&team.runner, &["runner", "--once"])
             .run()
             .expect_status(0)
     };
     once();
+
     let apply = team
         .change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"])
         .spawn();
@@ -449,6 +485,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
         1,
         "a refused cancellation withdraws nothing"
     );
+
     let cancel = team.change(&["operation", "cancel", plan.trim()]).spawn();
     assert!(
         apply
@@ -457,6 +494,7 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
             .stderr
             .contains("was cancelled")
     );
+
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
     once();
     cancel.wait().expect_status(0);
@@ -468,6 +506,7 @@ async fn an_interrupted_repair_is_left_to_a_person() {
     for needs_approval in [false, true] {
         let (db, id) = repair::paid("PAID").await;
         let folder = tempfile::tempdir().unwrap();
+
         // The script runs until the test ends.
         let wait = format!(
             "while [ -d '{}' ]; do sleep 0.1; done",
@@ -491,9 +530,11 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         team.db
             .execute("UPDATE whizbang_operator.runners SET expected_until = now()")
             .await;
+
         let _second = team.start_runner().await;
         let said = requester.wait().expect_status(6).stderr;
         assert!(said.contains("stopped during the repair"), "{said}");
+
         let next = if needs_approval {
             "operation apply".to_owned()
         } else {
@@ -509,9 +550,11 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
     let team = Team::new().await;
     let other = super::role(&team.db, "", &["--requester"]).await;
     let _runner = team.start_runner().await;
+
     for _ in 0..2 {
         team.db.insert(Row::outbox()).await;
     }
+
     let ids = team.dead_letters(17).await;
     let paused = |ids: &[String]| {
         team.change(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"])
@@ -523,6 +566,7 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
             "SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations"
         ))
         .await;
+
     let id: String = team
         .db
         .scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations")
@@ -530,6 +574,7 @@ async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody
     team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"])
         .run()
         .expect_status(0);
+
     team.request(&["operation", "cancel", &id]).expect_status(0);
 }
 
@@ -538,6 +583,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(2).await;
+
     let plan = team
         .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
@@ -547,6 +593,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
         serde_json::json!({"words": ["operation", "apply", "--reason=r", "--", plan.trim()]});
     team.request(&["operation", "apply", plan.trim()])
         .expect_status(0);
+
     let last = "request_id::text = (SELECT max(request_id::text) FROM whizbang_operator.requests)";
     let unanswered = format!("state = 'running', outcome = NULL, command = '{words}'");
     team.db
@@ -555,6 +602,7 @@ async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
         ))
         .await;
     team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
+
     let reply =
         format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
     assert_eq!(team.db.scalar::<String>(&reply).await, "0");
@@ -573,9 +621,11 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
         .execute("UPDATE whizbang_operator.runners SET seen_at = now() - interval '1 minute'")
         .await;
     once("5m").expect_status(0);
+
     let id = team.dead_letters(1).await.remove(0);
     let _requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+
     let in_time = "SELECT request_id::text FROM whizbang_operator.requests \
                    WHERE expires_at < now() + interval '6 minutes'";
     let request: String = team.db.scalar(in_time).await;
@@ -586,6 +636,7 @@ async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
             .stderr
     };
     assert!(shown().contains("it is waiting for a runner"));
+
     team.request(&["operation", "cancel", &request])
         .expect_status(0);
     assert!(shown().contains("it was cancelled"));

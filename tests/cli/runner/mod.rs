@@ -79,6 +79,7 @@ impl Team {
         self.db
             .until(&format!("SELECT ({runners}) > {before}"))
             .await;
+
         Process {
             running,
             _home: command,
@@ -103,9 +104,11 @@ impl Team {
                  VALUES ('compensate', 0)",
             )
             .await;
+
         let approver = role(&self.db, &self.config, &["--approver"]).await;
         self.request(&["saga", "compensate", saga_id])
             .expect_status(5);
+
         let listed = self
             .command(&self.requester, &["operation", "list", "-o", "ids"])
             .run()
@@ -113,6 +116,7 @@ impl Team {
         let operation = listed.trim();
         self.request(&["operation", "apply", operation])
             .expect_status(5);
+
         let approve = [
             "operation",
             "approve",
@@ -160,6 +164,7 @@ async fn sql(role: &Role, query: &str) -> Result<Option<String>, String> {
     let row = sqlx::query_scalar(sqlx::AssertSqlSafe(query))
         .fetch_optional(&mut connection)
         .await;
+
     row.map(Option::flatten).map_err(|error| {
         error
             .as_database_error()
@@ -177,6 +182,7 @@ async fn a_requester_has_no_write_privilege_on_any_table() {
         &saga::repair::by_sql().replace("refunds", "captures"),
     )
     .await;
+
     let writable = |role: &Role| {
         format!(
             "SELECT count(*) FROM pg_class AS c
@@ -205,12 +211,14 @@ async fn a_requested_replay_has_the_result_of_a_direct_one(db: TestDatabase) {
         };
         let output = program.run();
         let ids = regex_lite::Regex::new("[0-9a-f]{8}-[0-9a-f-]{27}").unwrap();
+
         outputs.push((
             output.status,
             ids.replace_all(&format!("{}\n{}", output.stdout, output.stderr), "ID")
                 .into_owned(),
         ));
     }
+
     assert_eq!(outputs[0], outputs[1]);
     assert!(outputs[1].1.contains("1 replayed"), "{}", outputs[1].1);
     assert_eq!(
@@ -250,6 +258,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
             &json!("INC-1")
         ]
     );
+
     let listed = team
         .command(&team.requester, &["audit", "list"])
         .run()
@@ -258,6 +267,7 @@ async fn the_audit_log_names_the_requesters_role_and_the_runner() {
         listed.contains(&format!("as {}", team.requester.name)),
         "{listed}"
     );
+
     team.audit_log_is_intact();
 }
 
@@ -284,6 +294,7 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
         &["dlq", "retry-by-service", &letter],
         &["replay", "--all", "--expect", "1"],
     ];
+
     for change in changes {
         let before = team.db.checksum_wh_tables().await;
         team.change(change)
@@ -291,14 +302,17 @@ async fn every_kind_of_change_can_be_requested_and_undone() {
             .run()
             .expect_status(0);
         assert_eq!(team.db.checksum_wh_tables().await, before, "{change:?}");
+
         team.request(change).expect_status(0);
         assert_ne!(team.db.checksum_wh_tables().await, before, "{change:?}");
+
         let undone = team.request(&["undo"]).expect_status(0);
         assert!(
             undone.stderr.contains("1 undone"),
             "{change:?}: {undone:#?}"
         );
     }
+
     team.audit_log_is_intact();
 }
 
@@ -312,6 +326,7 @@ async fn id_lists_are_read_on_the_requesters_side() {
         .stdin(format!("{}\n{}\n", ids[0], ids[1]));
     piped.run().expect_status(0);
     assert_eq!(team.held().await, 2);
+
     let from_file = team.change(&["dlq", "hold", "@ids.txt", "--yes"]);
     std::fs::write(from_file.home().join("ids.txt"), &ids[2]).unwrap();
     from_file.run().expect_status(0);
@@ -325,6 +340,7 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
     team.db
         .insert(DeadLetter::alone().at("2026-01-01T10:00:00Z"))
         .await;
+
     let hold = |zone: &str| {
         let args = [
             "dlq",
@@ -335,10 +351,12 @@ async fn a_local_time_is_in_the_requesters_time_zone() {
             "1",
             "--yes",
         ];
+
         team.change(&args).env("TZ", zone).run()
     };
     hold("<+09>-9");
     assert_eq!(team.held().await, 0);
+
     hold("<-05>5").expect_status(0);
     assert_eq!(team.held().await, 1);
 }
@@ -352,12 +370,15 @@ async fn only_what_the_preview_showed_as_ready_is_changed() {
 
     let mut terminal = team.change(&["replay", "--all"]).spawn_on_terminal();
     terminal.expect("[y/N]");
+
     // Both would be replayed if the runner selected again.
     team.request(&["dlq", "unhold", &ids[0]]).expect_status(0);
     team.dead_letters(1).await;
     terminal.send_line("y");
+
     let output = terminal.finish().expect_status(3);
     assert!(output.stdout.contains("2 replayed"), "{}", output.stdout);
+
     let replayed = "SELECT array_agg(message_id::text ORDER BY message_id) FROM wh_outbox";
     assert_eq!(team.db.scalar::<Vec<String>>(replayed).await, ids[1..]);
 }
@@ -368,6 +389,7 @@ async fn a_refused_item_stays_out_of_a_plan_that_runs_in_chunks() {
     let _runner = team.start_runner().await;
     let ids = team.dead_letters(4).await;
     team.request(&["dlq", "hold", &ids[0]]).expect_status(0);
+
     let mut terminal = team
         .change(&["replay", "--all", "--chunk", "1"])
         .spawn_on_terminal();
@@ -386,6 +408,7 @@ async fn a_dry_run_checks_each_match_without_a_runner() {
     team.db
         .insert(DeadLetter::alone().column("operator_disposition", 3))
         .await;
+
     Screens::new().add(
         &team
             .change(&["replay", "--all", "--dry-run"])
@@ -403,6 +426,7 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
              query = \"SELECT 'a' AS key WHERE false\"\n"
         )
     };
+
     let team = Team::of(
         db,
         &format!(
@@ -413,6 +437,7 @@ async fn a_requester_is_told_once_that_findings_are_not_recorded() {
         ),
     )
     .await;
+
     let output = team
         .command(&team.requester, &["reconcile", "checkout"])
         .run();
@@ -449,6 +474,7 @@ async fn the_triage_screen_works_for_a_requester() {
     team.db
         .insert(DeadLetter::alone().column("recovery_status", 2))
         .await;
+
     let mut terminal = team
         .change(&["watch", "--every", "1s"])
         .spawn_on_terminal_of(24, 80);
@@ -456,6 +482,7 @@ async fn the_triage_screen_works_for_a_requester() {
     crate::watch::decide(&mut terminal, "p", "y");
     terminal.expect_screen("dlq hold: 1 held");
     assert_eq!(team.held().await, 1);
+
     crate::watch::decide(&mut terminal, "u", "y");
     terminal.expect_screen("undo: 1 undone");
 }
@@ -466,6 +493,7 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
     team.db
         .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)")
         .await;
+
     let ada = role(&team.db, "", &["--requester", "--approver"]).await;
     let omar = role(&team.db, "", &["--requester", "--approver"]).await;
     let _runner = team.start_runner().await;
@@ -480,13 +508,16 @@ async fn a_request_that_needs_approval_waits_for_another_person() {
     let operation = waiting["summary"]["operation_id"].as_str().unwrap();
     run(&ada, &["operation", "apply", operation]).expect_status(5);
     assert_ne!(run(&ada, &["operation", "approve", operation]).status, 0);
+
     run(&ada, &["operation", "apply", operation]).expect_status(5);
     run(&omar, &["operation", "approve", operation]).expect_status(0);
     assert_eq!(team.held().await, 0);
+
     // An approver can't make the change alone either.
     run(&omar, &["operation", "apply", operation]).expect_status(9);
     run(&ada, &["operation", "apply", operation]).expect_status(0);
     assert_eq!(team.held().await, 1);
+
     team.audit_log_is_intact();
 }
 
@@ -495,11 +526,13 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(2).await;
+
     let plan = |program: Whizbang| {
         let planned = program
             .args(["dlq", "hold", "--all", "--plan-only", "-o", "json"])
             .run()
             .expect_status(0);
+
         planned.json()["summary"]["operation_id"]
             .as_str()
             .unwrap()
@@ -515,6 +548,7 @@ async fn a_plan_is_applied_only_when_its_requester_asks() {
     team.request(&["operation", "cancel", &cancelled])
         .expect_status(0);
     assert_eq!(team.held().await, 0);
+
     team.request(&["operation", "apply", &applied])
         .expect_status(0);
     assert_eq!(team.held().await, 2);
@@ -527,6 +561,7 @@ async fn a_repair_runs_with_the_runners_configuration() {
     team.db
         .insert(Row::outbox().stream(id.parse().unwrap()))
         .await;
+
     let _runner = team.start_runner().await;
     team.config = saga::repair::config(
         "settle = \"1ms\"",
@@ -539,11 +574,13 @@ async fn a_repair_runs_with_the_runners_configuration() {
             .await,
         "COMPENSATED"
     );
+
     let roles = "SELECT array_agg(DISTINCT database_role) FROM whizbang_operator.operations";
     assert_eq!(
         team.db.scalar::<Vec<String>>(roles).await,
         [team.requester.name.as_str()]
     );
+
     team.audit_log_is_intact();
 }
 
@@ -554,6 +591,7 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
     team.db
         .insert(Row::outbox().stream(id.parse().unwrap()))
         .await;
+
     let first = team.start_runner().await;
     let operation = team.approved_compensation(&id).await;
     assert_eq!(
@@ -562,6 +600,7 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
             .await,
         "PAID"
     );
+
     drop(first);
     team.runner = role(&team.db, &team.config, &["--runner"]).await;
     let _second = team.start_runner().await;
@@ -573,12 +612,14 @@ async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_app
             .await,
         "COMPENSATED"
     );
+
     let holds = "SELECT array_agg(database_role) FROM whizbang_operator.operations \
                  WHERE parent_id IS NOT NULL";
     assert_eq!(
         team.db.scalar::<Vec<String>>(holds).await,
         [team.requester.name.as_str()]
     );
+
     team.audit_log_is_intact();
 }
 
@@ -607,6 +648,7 @@ async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
             .contains("has changed since the preview")
     );
     assert_eq!(team.db.scalar::<String>(state).await, "COMPLETED");
+
     let mut current = compensate();
     current.send_line("y");
     current.finish().expect_status(0);
@@ -626,6 +668,7 @@ async fn what_needs_direct_access_says_so() {
         &["reconcile", "checkout", "--apply"],
         &["policy", "set", "any", "--never"],
     ];
+
     for args in refused {
         let output = team.request(args).expect_status(9);
         assert!(
@@ -634,6 +677,7 @@ async fn what_needs_direct_access_says_so() {
             output.stderr
         );
     }
+
     assert_eq!(
         team.db
             .scalar::<i64>("SELECT count(*) FROM whizbang_operator.requests")
@@ -652,6 +696,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
             .unwrap()
             .clone()
     };
+
     let of_runner = || {
         results()
             .into_iter()
@@ -663,6 +708,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
     let runner = team.start_runner().await;
     assert_eq!(of_runner().unwrap()["state"], "ok");
     assert!(run(&["doctor"]).stdout.contains("1 runner is alive"));
+
     drop(runner);
     team.db
         .execute(
@@ -674,6 +720,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
                now() - interval '1 minute', now() + interval '1 hour')",
         )
         .await;
+
     let mut screens = Screens::new();
     screens.add(&run(&["check", "runner"]));
     assert!(
@@ -681,6 +728,7 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
             .stdout
             .contains("no runner is alive (last seen 5m")
     );
+
     let metrics = run(&["metrics"]).stdout;
     let waiting = metrics
         .lines()
@@ -696,8 +744,10 @@ async fn a_requester_can_acknowledge_a_check() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.db.insert(Row::outbox().at("-3h")).await;
+
     let check = || team.command(&team.requester, &["check", "oldest"]).run();
     assert_ne!(check().status, 0);
+
     team.request(&["check", "--ack", "oldest", "--until", "+1h"])
         .expect_status(0);
     check().expect_status(0);
@@ -714,6 +764,7 @@ async fn the_example_manifest_starts_a_production_runner() {
         .split_once("---")
         .unwrap()
         .0;
+
     let args = manifest
         .split_once("args: [")
         .unwrap()
@@ -721,6 +772,7 @@ async fn the_example_manifest_starts_a_production_runner() {
         .split_once(']')
         .unwrap()
         .0;
+
     let runner = Whizbang::without_database()
         .config(config)
         .env("RUNNER_URL", &team.runner.url);
@@ -740,6 +792,7 @@ async fn a_repair_that_the_preview_refuses_is_not_submitted() {
     let (db, id) = saga::repair::paid("PAID").await;
     let mut team = Team::of(db, &saga::repair::by_sql()).await;
     let _runner = team.start_runner().await;
+
     // Only the runner knows how to compensate.
     team.config = saga::CONFIG.to_owned();
     team.change(&["saga", "compensate", &id])
@@ -755,6 +808,7 @@ async fn a_repair_that_the_preview_refuses_is_not_submitted() {
             .await,
         "PAID"
     );
+
     team.change(&["saga", "compensate", "-", "--yes"])
         .stdin(id)
         .run()
@@ -779,6 +833,7 @@ async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged()
     team.db.insert(Row::inbox().id(id).failed("timeout")).await;
     terminal.send_line("y");
     terminal.finish().expect_status(0);
+
     let parked =
         |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
     assert_eq!(team.db.scalar::<i64>(&parked("wh_outbox")).await, 1);

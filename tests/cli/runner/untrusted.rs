@@ -33,6 +33,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
     let list = folder.path().join("ids");
     let written = folder.path().join("written");
     std::fs::write(&list, &id).unwrap();
+
     let list = list.to_str().unwrap();
     let written = written.to_str().unwrap();
     let hold = |more: &str| json!({"words": ["dlq", "hold", "--reason=r", more, "--", id]});
@@ -59,6 +60,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
         json!([1, 2]),
         json!(null),
     ];
+
     let before = team.db.checksum_wh_tables().await;
     for command in refused {
         let reply = reply(&team, &command).await;
@@ -67,6 +69,7 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
             "{command}: {reply}"
         );
     }
+
     assert_eq!(team.db.checksum_wh_tables().await, before);
     assert!(!std::path::Path::new(written).exists());
     assert_eq!(
@@ -86,6 +89,7 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;
     team.dead_letters(2).await;
+
     let plan = team
         .change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"])
         .run()
@@ -93,6 +97,7 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
         .stdout;
     let id = plan.trim();
     let urn = format!("urn:uuid:{}", plan.trim());
+
     for words in [
         json!(["operation", "apply", "--", urn]),
         json!(["operation", "apply", id, "--"]),
@@ -103,6 +108,7 @@ async fn a_request_cannot_hide_which_operation_it_applies() {
             "{words}"
         );
     }
+
     assert_eq!(team.held().await, 0);
 }
 
@@ -118,6 +124,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
                 .column("operator_disposition", 3),
         )
         .await;
+
     let words = json!(["replay", "--reason=r", "--", message]);
     let request = json!({"words": words, "confirmed": {"shown": [[null, message]], "refused": []}, "overrides": ["all"]});
     assert_ne!(reply(&team, &request).await["exit_code"], 0);
@@ -135,6 +142,7 @@ async fn the_runner_decides_which_environment_this_is() {
     let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) \
                   VALUES ('hold', 'production', 0)";
     team.db.execute(policy).await;
+
     let profile = format!(
         "[profile.live]\nurl = \"{}\"\nenvironment = \"production\"",
         team.runner.url
@@ -151,10 +159,12 @@ async fn the_runner_decides_which_environment_this_is() {
         output.stderr.contains("production") && output.stderr.contains("operation approve"),
         "{output:#?}"
     );
+
     let request =
         json!({"words": ["dlq", "hold", "--reason=r", "--", id], "environment": "staging"});
     assert_eq!(reply(&team, &request).await["exit_code"], 5);
     assert_eq!(team.held().await, 0);
+
     let recorded = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
     assert_eq!(
         team.db.scalar::<Vec<String>>(recorded).await,
@@ -173,6 +183,7 @@ async fn a_requester_controls_only_their_own_requests() {
             .expect_status(0)
     };
     once();
+
     let id = team.dead_letters(1).await.remove(0);
     let request = submit(
         &team.requester,
@@ -191,6 +202,7 @@ async fn a_requester_controls_only_their_own_requests() {
         .await,
         denied
     );
+
     for statement in [
         "UPDATE whizbang_operator.requests SET command = '{}'",
         "UPDATE whizbang_operator.runners SET environment = 'staging'",
@@ -200,10 +212,12 @@ async fn a_requester_controls_only_their_own_requests() {
     ] {
         assert_eq!(sql(&team.requester, statement).await, denied, "{statement}");
     }
+
     assert_eq!(
         sql(&team.requester, &cancel).await,
         Ok(Some("true".to_owned()))
     );
+
     once();
     assert_eq!(team.held().await, 0);
 }
@@ -214,6 +228,7 @@ async fn one_role_cannot_flood_the_runner() {
     team.command(&team.runner, &["runner", "--once"])
         .run()
         .expect_status(0);
+
     let submit = |count: usize| {
         format!(
             "SELECT count(whizbang_operator.submit_request('orders_svc', '{{}}'))::text \
@@ -238,6 +253,7 @@ async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
     let id = team.dead_letters(1).await.remove(0);
     team.request(&["dlq", "hold", &id, "--actor", "bob"])
         .expect_status(0);
+
     let undo = ["undo", "--actor", "bob", "--reason", "r", "--yes"];
     team.command(&bob, &undo).run().expect_status(6);
     Whizbang::new(&team.db).args(undo).run().expect_status(6);

@@ -37,6 +37,7 @@ async fn planned(db: &TestDatabase, id: &str) -> String {
         "{}",
         output.stderr
     );
+
     db.scalar(
         "SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC \
          LIMIT 1",
@@ -65,13 +66,16 @@ async fn nobody_completes_a_saga_alone() {
     let operation = planned(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     run(&db, &db.operator_url(), &apply).expect_status(5);
+
     run(
         &db,
         &db.operator_url(),
         &["operation", "approve", &operation, "--yes"],
     )
     .expect_status(9);
+
     assert_eq!(state(&db).await, "WAITING");
+
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
     let done = run(&db, &db.operator_url(), &apply).expect_status(0).json();
@@ -79,12 +83,14 @@ async fn nobody_completes_a_saga_alone() {
         (&done["data"][0]["result"], state(&db).await.as_str()),
         (&json!("done"), "COMPLETED")
     );
+
     run(&db, &db.operator_url(), &apply).expect_status(6);
     assert_eq!(
         db.scalar::<i64>("SELECT version FROM checkouts").await,
         4,
         "once"
     );
+
     let record: Value = db
         .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
         .await;
@@ -92,6 +98,7 @@ async fn nobody_completes_a_saga_alone() {
         record["by"]["probes"]["after"],
         json!({"payment": "durable"})
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -104,9 +111,11 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let (db, id) = paid("WAITING").await;
     let operation = approved(&db, &id).await;
     db.execute("UPDATE checkouts SET version = 9").await;
+
     let apply = ["operation", "apply", &operation, "--yes"];
     let output = run(&db, &db.operator_url(), &apply).expect_status(6);
     screens.add_text("stderr", &output.stderr);
+
     // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
@@ -125,6 +134,7 @@ async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() 
             .stderr
             .contains("has changed")
     );
+
     db.execute("UPDATE checkouts SET state = 'WAITING'").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
 }
@@ -137,6 +147,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             "INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)",
         )
         .await;
+
         // A compensation probes between its start and its effect, and again afterwards. One of them
         // waits for this lock.
         let pause = format!(
@@ -145,6 +156,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
              '{}') >= 0",
             if is_too_late { "made" } else { "started" }
         );
+
         let config = by_sql().replace(
             "AS captures FROM captures WHERE checkout = $1::uuid",
             &format!("AS captures {pause}"),
@@ -156,6 +168,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
                 .args(["--reason", "r", "--yes"])
         };
         command(&["saga", "compensate", &id]).run().expect_status(5);
+
         let operation: String = db
             .scalar("SELECT operation_id::text FROM whizbang_operator.operations")
             .await;
@@ -165,6 +178,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
             &["operation", "approve", &operation, "--yes"],
         )
         .expect_status(0);
+
         let mut blocker = sqlx::PgConnection::connect(&db.url()).await.unwrap();
         blocker.execute("SELECT pg_advisory_lock(7)").await.unwrap();
         let apply = command(&["operation", "apply", &operation, "--lock-timeout", "1m"]);
@@ -174,6 +188,7 @@ async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
              WHERE datname = current_database() AND wait_event = 'advisory'",
         )
         .await;
+
         let cancelled = command(&["operation", "cancel", &operation]).run();
         blocker.close().await.unwrap();
         let expected = if is_too_late {
@@ -207,6 +222,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
             run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
         screens.add_text("stderr", &output.stderr);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -223,7 +239,9 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
         &["saga", "complete", &id, "--yes", "--break-glass"],
     )
     .expect_status(0);
+
     assert_eq!(state(&db).await, "COMPLETED");
+
     let record: Value = db
         .scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o")
         .await;
@@ -246,24 +264,29 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
         "money",
         "--yes",
     ];
+
     Whizbang::new(&db)
         .by_owner()
         .args(set)
         .run()
         .expect_status(0);
+
     run(
         &db,
         &db.operator_url(),
         &["saga", "compensate", &id, "--yes"],
     )
     .expect_status(5);
+
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
+
     let operation: String = db
         .scalar(
             "SELECT operation_id::text FROM whizbang_operator.operations \
              WHERE action = 'compensate'",
         )
         .await;
+
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
     run(
@@ -272,10 +295,12 @@ async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
         &["operation", "apply", &operation, "--yes"],
     )
     .expect_status(0);
+
     assert_eq!(
         (state(&db).await.as_str(), refunds(&db).await),
         ("COMPENSATED", 1)
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -292,6 +317,7 @@ async fn a_job_that_may_not_repair_alone_does_nothing_that_it_could_not_record()
     let (db, _) = paid("PAID").await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)")
         .await;
+
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let program = Whizbang::new(&db).config(&config);
     let output = program

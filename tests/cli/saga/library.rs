@@ -92,9 +92,11 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
     let claimed = saga(&db, json!(1), "1m").await;
     let marked = saga(&db, json!(6), "2m").await;
     item(&db, slow, json!(2), "1m").await;
+
     let waiting = tick(&db, slow).await.to_string();
     tick(&db, motionless).await;
     abandon(&db, claimed).await;
+
     for (status, age) in [
         (json!(2), "9h"),
         (json!("CompletedWithFailures"), "9h"),
@@ -103,6 +105,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
     ] {
         saga(&db, status, age).await;
     }
+
     let stuck = rows(run(&db, "", &["saga", "stuck"]).expect_status(0));
     let found: Vec<Value> = stuck
         .iter()
@@ -123,6 +126,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
             .unwrap()
             .contains("ReDriveAbandonedSagaAsync")
     );
+
     let listed = rows(run(
         &db,
         "",
@@ -154,6 +158,7 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
             .stdout
             .contains("watchdog")
     );
+
     let needs = &rows(run(&db, "", &["overview"]))[0]["needs"];
     assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
     assert!(!run(&db, "", &["check"]).stdout.contains("library-sagas"));
@@ -165,12 +170,14 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
             .stdout
             .contains("library-sagas")
     );
+
     run(&db, "", &["check", "library-sagas"]).expect_status(1);
     assert!(
         run(&db, "", &["find", &slow.to_string()])
             .stdout
             .contains("--saga BulkImport")
     );
+
     run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
 }
 on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
@@ -181,18 +188,21 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
     create_tables(&db).await;
     let id = saga(&db, json!(1), "4h").await;
     item(&db, id, json!("Completed"), "4h").await;
+
     let failed = item(&db, id, json!(3), "4h").await;
     let running = item(&db, id, json!(1), "3h").await;
     let letter = db.insert(DeadLetter::outbox().stream(running)).await;
     let parked = db.insert(Row::outbox().stream(failed).parked()).await;
     tick(&db, id).await;
     db.insert(DeadLetter::outbox()).await;
+
     let shown = rows(run(&db, "", &["saga", "show", &id.to_string()]).expect_status(0)).remove(0);
     assert_eq!(
         shown["progress"],
         "1 of 4 done, 1 failed, 1 running for 3h, 1 not started"
     );
     assert_eq!(shown["items"][0]["error"], "no price; password=[redacted]");
+
     let mut commands: Vec<&str> = shown["problems"]
         .as_array()
         .unwrap()
@@ -215,6 +225,7 @@ async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
          FROM generate_series(1, 100000) AS n"
     ))
     .await;
+
     let summary = Whizbang::new(&db)
         .args(["saga", "show", &id.to_string()])
         .run()
@@ -242,6 +253,7 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
         .insert(DeadLetter::outbox().stream(of_running))
         .await
         .to_string();
+
     let replay = |config: &str, id: &str| {
         run(
             &db,
@@ -257,6 +269,7 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
             ],
         )
     };
+
     let contents = || {
         db.scalar::<String>(
             "SELECT string_agg(t::text, '' ORDER BY id) \
@@ -269,6 +282,7 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
         rows(replay(extended, &late).expect_status(6))[0]["code"],
         "saga-closed"
     );
+
     let stuck = rows(run(&db, extended, &["saga", "stuck"]));
     assert_eq!(
         (stuck.len(), &stuck[0]["tests"]),
@@ -280,6 +294,7 @@ async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_con
             .stdout
             .contains("its saga")
     );
+
     let warned = replay("", &late).expect_status(0).stdout;
     assert!(
         warned.contains(&format!(
@@ -299,6 +314,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
            VALUES ('Shop.Import', 'It''s a saga', '{}', '', 'Shop')"#,
     )
     .await;
+
     for name in ["Bob's import", "BulkImport"] {
         document(
             &db,
@@ -308,6 +324,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
         )
         .await;
     }
+
     let listed = rows(
         run(
             &db,
@@ -316,6 +333,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
         )
         .expect_status(0),
     );
+
     let listed: Vec<Value> = listed
         .iter()
         .map(|row| json!([row["saga"], row["progress"]]))
@@ -327,6 +345,7 @@ async fn the_registry_names_further_tables_and_a_configured_query_wins() {
             json!(["BulkImport", null])
         ]
     );
+
     Whizbang::new(&db)
         .env("WHIZBANG_LIBRARY_SAGAS", "0")
         .args(["saga", "list"])
@@ -351,12 +370,14 @@ async fn unreadable_or_locked_read_models_break_nothing() {
     };
     grant();
     create_tables(&db).await;
+
     let ended = saga(&db, json!(2), "1h").await;
     saga(&db, json!(6), "1h").await;
     let letter = db
         .insert(DeadLetter::outbox().stream(ended))
         .await
         .to_string();
+
     let as_role = |args: &[&str]| {
         Whizbang::without_database()
             .env("WHIZBANG_DATABASE_URL", &url)
@@ -369,6 +390,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
         "{overview:?}"
     );
     assert!(!as_role(&["check"]).stderr.contains("lacks grants"));
+
     as_role(&["check", "library-sagas"]).expect_status(3);
     let replay = [
         "replay",
@@ -380,6 +402,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
         "50ms",
     ];
     assert!(!as_role(&replay).expect_status(0).stderr.contains("saga"));
+
     grant();
     assert!(
         as_role(&["overview"])
@@ -392,6 +415,7 @@ async fn unreadable_or_locked_read_models_break_nothing() {
         .execute(&mut rebuild)
         .await
         .unwrap();
+
     let output = as_role(&replay).expect_status(0);
     assert!(
         format!("{}{}", output.stdout, output.stderr)

@@ -22,12 +22,14 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         .insert(&db)
         .await;
     checkout(3, "PAID").without("started_at").insert(&db).await;
+
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_per_returns (data) \
          VALUES ('{{\"ReturnId\": \"R ~1\", \"State\": \"SENT\", \"StartedAt\": \"{}\"}}')",
         time("-2h")
     ))
     .await;
+
     let expected = [
         checkout_id(2),
         "R ~1".to_owned(),
@@ -38,6 +40,7 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         ids(&rows(&saga(&db, &["list", "-o", "json"]).expect_status(0))),
         expected
     );
+
     let since = |flag| {
         ids(&rows(
             &saga(&db, &["list", flag, "150m", "-o", "json"]).expect_status(0),
@@ -49,6 +52,7 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         expected[2..3],
         "when the last one began is not known"
     );
+
     let mut paged = Vec::new();
     let mut after = None::<String>;
     while paged.len() < 4 {
@@ -59,7 +63,9 @@ async fn sagas_come_newest_first_over_all_kinds_and_page_by_page() {
         paged.push(page["data"][0]["saga_id"].as_str().unwrap().to_owned());
         after = page["page"]["next"].as_str().map(str::to_owned);
     }
+
     assert_eq!((paged.as_slice(), after), (expected.as_slice(), None));
+
     let page = saga(&db, &["list", "--limit", "1", "-o", "json"])
         .expect_status(0)
         .json();
@@ -78,8 +84,10 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
         r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R1", "Done": true, "Total": 0.30}')"#,
     )
     .await;
+
     let listed = rows(&saga(&db, &["list", "--saga", "checkout", "-o", "json"]).expect_status(0));
     assert_eq!(listed.len(), 1);
+
     let row = &listed[0];
     assert_eq!(row["standing"], "compensation-failed");
     assert_eq!(
@@ -90,8 +98,10 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
         (&row["version"], &row["deadline"]),
         (&json!("7"), &Value::Null)
     );
+
     let listed = rows(&saga(&db, &["list", "--saga", "return", "-o", "json"]).expect_status(0));
     let row = &listed[0];
+
     // No success state is configured, so the outcome is unknown.
     assert_eq!(
         (&row["standing"], &row["amount"]),
@@ -117,6 +127,7 @@ async fn states_and_standings_narrow_the_list() {
             .insert(&db)
             .await;
     }
+
     let listed = |args: &[&str]| {
         let args = [&["list", "-o", "json"], args].concat();
         ids(&rows(&saga(&db, &args).expect_status(0)))
@@ -133,6 +144,7 @@ async fn states_and_standings_narrow_the_list() {
         listed(&["--standing", "compensating", "--state", "PAID"]),
         [""; 0]
     );
+
     saga(&db, &["list", "--standing", "stuck"]).expect_status(2);
     saga(&db, &["list", "--saga", "refund"]).expect_status(2);
     saga(&db, &["list", "--state", "NONE", "--fail-if-empty"]).expect_status(4);
@@ -161,15 +173,18 @@ async fn a_failing_query_does_not_hide_the_other_sagas() {
     let mut screens = Screens::new();
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;
+
     let config = format!("{CONFIG}\n[saga.broken]\nquery = 'SELECT id AS saga_id FROM gone'\n");
     let output = saga_with(&db, &config, &["list", "-o", "json"]).expect_status(3);
     assert_eq!(ids(&rows(&output)), [checkout_id(1)]);
     assert!(output.stderr.contains("broken"), "{}", output.stderr);
+
     let alone = saga_with(&db, &config, &["list", "--saga", "broken"]);
     assert!(
         alone.status != 0 && alone.stderr.contains("gone"),
         "{alone:#?}"
     );
+
     let nameless =
         saga_with(&db, "[saga.a]\nquery = 'SELECT 1 AS id'", &["list"]).expect_status(78);
     screens.add(&nameless);
@@ -191,6 +206,7 @@ async fn a_configured_query_may_read_tables_that_are_named_like_our_shapes() {
     let db = database().await;
     db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id")
         .await;
+
     let config = "[saga.a]\nquery = 'SELECT e.saga_id FROM events AS e'";
     assert_eq!(
         ids(&rows(
@@ -206,6 +222,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);
     assert!(output.stderr.contains("[saga.NAME]"), "{}", output.stderr);
+
     // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be
     // reported as none.
     let output = saga_with(&db, "[saga.a]\nquery = 5", &["list"]).expect_status(78);
@@ -230,6 +247,7 @@ async fn a_saga_section_applies_only_to_its_profiles() {
             .args(["saga", "list", "-o", "ids", "--profile", profile])
             .run()
             .expect_status(0);
+
         output.stdout.lines().map(str::to_owned).collect::<Vec<_>>()
     };
     assert_eq!(listed("a"), [checkout_id(1)]);

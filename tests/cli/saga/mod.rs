@@ -80,6 +80,7 @@ pub fn checkout(n: u32, state: &str) -> Checkout {
         id: checkout_id(n),
         columns: Vec::new(),
     };
+
     checkout
         .with("state", state)
         .with("started_at", &time("-5m"))
@@ -123,6 +124,7 @@ impl Checkout {
             values.join(", ")
         ))
         .await;
+
         self.id
     }
 }

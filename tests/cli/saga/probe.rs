@@ -17,6 +17,7 @@ fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
         json!(["sh", "-c", script, "probe", "{saga_id}"])
     );
     let begun = Instant::now();
+
     let output = saga_with(
         db,
         &config,
@@ -32,21 +33,25 @@ async fn a_statement_answers_with_one_row() {
     let id = checkout(1, "PAID").insert(&db).await;
     let ask = || rows(&saga(&db, &["probe", &id, "-o", "json"]).expect_status(0)).remove(0);
     assert_eq!(ask()["answer"], "not-durable");
+
     db.execute(&format!(
         "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
     ))
     .await;
+
     let answer = ask();
     assert_eq!(
         (&answer["answer"], &answer["details"]["captures"]),
         (&json!("durable"), &json!("1"))
     );
+
     // A double capture is not a durable effect, and does not justify completion.
     db.execute(&format!(
         "INSERT INTO orders_svc.captures VALUES ('{id}', 5)"
     ))
     .await;
     assert_eq!(ask()["answer"], "repeated");
+
     db.execute("DROP TABLE orders_svc.captures").await;
     let answer = ask();
     assert_eq!(answer["answer"], "unknown");
@@ -78,6 +83,7 @@ async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
             saga_with(&db, &config, &["probe", &id, "--probe", "p", "-o", "json"]).expect_status(0);
         let answer = rows(&output).remove(0);
         assert_eq!(answer["answer"], "unknown", "{sql}");
+
         if sleeps {
             assert!(
                 answer["why"].as_str().unwrap().contains("timeout"),

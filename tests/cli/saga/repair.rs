@@ -115,6 +115,7 @@ fn compensate(db: &TestDatabase, config: &str, id: &str, more: &[&str]) -> Outpu
         more,
     ]
     .concat();
+
     saga_with(db, config, &args)
 }
 
@@ -137,6 +138,7 @@ async fn without_dead_letters_what_is_pending_is_parked() {
     let db = TestDatabase::new(Era::A).await;
     create_tables(&db).await;
     prepare(&db).await;
+
     let id = captured(&db, 1, "PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
@@ -158,6 +160,7 @@ async fn a_message_that_is_worked_on_stops_the_repair() {
     db.insert(Row::outbox().stream(stream)).await;
     db.insert(Row::inbox().stream(stream).leased_by(instance, "5m"))
         .await;
+
     let before = db.checksum_wh_tables().await;
     assert_eq!(
         code(&compensate(&db, &by_sql(), &id, &[]).expect_status(6)),
@@ -174,6 +177,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
     let stream: Uuid = id.parse().unwrap();
     let row = db.insert(Row::outbox().stream(stream).at("-1h")).await;
     db.insert(DeadLetter::outbox().stream(stream)).await;
+
     // One that came back stays linked to its dead letter, also after it was held and let go.
     let dead = db
         .insert(DeadLetter::outbox().stream(stream))
@@ -188,6 +192,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
         "--yes",
     ];
     Whizbang::new(&db).args(replay).run().expect_status(0);
+
     let before = db.checksum_wh_tables().await;
     // Someone else advances the saga between the probes and the effect.
     let moves = "CREATE FUNCTION orders_svc.moves() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -195,6 +200,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
                  CREATE TRIGGER moves AFTER DELETE ON orders_svc.wh_outbox FOR EACH STATEMENT
                    EXECUTE FUNCTION orders_svc.moves()";
     db.execute(moves).await;
+
     let output = compensate(&db, &by_sql(), &id, &[]).expect_status(6);
     assert_eq!(code(&output), "moved", "{}", output.stdout);
     screens.add_text("message", &rows(&output)[0]["message"]);
@@ -209,6 +215,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
         count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
         1
     );
+
     let after = db.checksum_wh_tables().await;
     assert_eq!(
         after["orders_svc.wh_outbox"],
@@ -231,8 +238,10 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
         after["probes"],
         json!({"before": {"payment": "durable"}, "after": {"payment": "not-durable"}})
     );
+
     let key = after["repair_key"].as_str().unwrap();
     assert_eq!(db.scalar::<String>("SELECT key FROM refunds").await, key);
+
     // The record names the saga, the invariant, who it was and what was asked.
     let record: Value = db
         .scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1")
@@ -241,6 +250,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
         (&record["action"], &record["reason"]),
         (&json!("compensate"), &json!("cancelled"))
     );
+
     let parameters = &record["parameters"];
     assert_eq!(
         (&parameters["saga_id"], &parameters["by"]),
@@ -248,11 +258,13 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
     );
     assert_eq!(parameters["invariant"], "checkout:past-deadline");
     assert_eq!(record["by"]["probes"], after["probes"]);
+
     // Repeating the repair does nothing.
     let output = compensate(&db, &config, &id, &["--again"]).expect_status(6);
     assert_eq!(code(&output), "repaired");
     assert!(output.stdout.contains("--invariant"), "{}", output.stdout);
     assert_eq!(count(&db, "refunds").await, 1);
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -266,11 +278,13 @@ async fn what_is_pending_of_a_saga_is_held_before_it_is_compensated(db: TestData
     let stream: Uuid = checkout_id(1).parse().unwrap();
     db.insert(Row::outbox().stream(stream)).await;
     db.insert(Row::inbox().stream(stream)).await;
+
     let other = db.insert(Row::outbox()).await;
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     let waits =
         |table: &str| format!("{table} WHERE stream_id = '{stream}' AND processed_at IS NULL");
     assert_eq!(count(&db, &waits("wh_outbox")).await, 0);
+
     let held = format!("wh_dead_letters WHERE stream_id = '{stream}' AND operator_disposition = 2");
     assert_eq!(count(&db, &held).await, 2);
     assert_eq!(
@@ -315,6 +329,7 @@ async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
     db.until(&format!("SELECT {MAKING}")).await;
     db.execute("UPDATE checkouts SET version = version + 1, state = 'SHIPPED'")
         .await;
+
     let output = running.wait().expect_status(6);
     assert_eq!(
         (code(&output), state_of_repair(&db).await),
@@ -324,6 +339,7 @@ async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
         (count(&db, "refunds").await, count(&db, "captures").await),
         (0, 1)
     );
+
     // The repair left nothing behind, so it can be retried.
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     assert_eq!(count(&db, "refunds").await, 1);
@@ -375,11 +391,13 @@ async fn a_failed_compensation_stays_one_until_a_person_finishes_it() {
         row["message"].as_str().unwrap().contains("card expired"),
         "{row}"
     );
+
     let finding = "SELECT invariant FROM whizbang_operator.findings WHERE state = 'open'";
     assert_eq!(
         db.scalar::<String>(finding).await,
         "checkout:compensation-failed"
     );
+
     // Neither waiting nor probing changes the outcome, and nothing is retried automatically.
     compensate(&db, &failing, &id, &[]).expect_status(1);
     assert_eq!(
@@ -389,6 +407,7 @@ async fn a_failed_compensation_stays_one_until_a_person_finishes_it() {
         ),
         ("compensation-failed", 1)
     );
+
     let to_failed = db.connect().await;
     let refused = sqlx::query("UPDATE whizbang_operator.repairs SET state = 'failed'")
         .execute(&mut { to_failed })
@@ -399,6 +418,7 @@ async fn a_failed_compensation_stays_one_until_a_person_finishes_it() {
             .to_string()
             .contains("failed_compensations_have_a_state_of_their_own")
     );
+
     // A person finishes it outside, and says so.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'")
         .await;
@@ -434,6 +454,7 @@ async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
         count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await,
         1
     );
+
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
 }
 
@@ -459,6 +480,7 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
         &[],
     )
     .expect_status(1);
+
     let missing = config(
         "settle = \"1ms\"",
         "command = ['/nonexistent/undo', '{saga_id}', '{repair_key}']",
@@ -468,6 +490,7 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
         "not-possible"
     );
     assert_eq!(state_of_repair(&db).await, "compensation-failed");
+
     // Nor does one that was cut off: by itself, it is not made again.
     killed_while_it_holds(&db, &id, &["--again"]).await;
     compensate(&db, &by_sql(), &id, &[]).expect_status(1);
@@ -478,6 +501,7 @@ async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
         ),
         ("compensation-failed", 0)
     );
+
     compensate(&db, &by_sql(), &id, &["--again"]).expect_status(0);
 }
 
@@ -489,6 +513,7 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
         code(&compensate(&db, &silent, &id, &[]).expect_status(6)),
         "not-proved"
     );
+
     let unasked = by_sql().replace(
         "[saga.checkout.probes.payment]\nsql",
         "[saga.other]\nquery = 'SELECT 1 AS saga_id'\nsteps",
@@ -497,6 +522,7 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
         code(&compensate(&db, &unasked, &id, &["--saga", "checkout"]).expect_status(6)),
         "not-configured"
     );
+
     let untold = by_sql().replace("messages = \"stream\"", "");
     assert_eq!(
         code(&compensate(&db, &untold, &id, &[]).expect_status(6)),
@@ -514,6 +540,7 @@ async fn a_dry_run_asks_and_changes_nothing() {
     let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+
     let before = db.checksum_wh_tables().await;
     let args = [
         "compensate",
@@ -552,6 +579,7 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
         ),
         ("started", 0)
     );
+
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     assert_eq!(
         (
@@ -560,6 +588,7 @@ async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
         ),
         ("done", 1)
     );
+
     Whizbang::new(&db)
         .args(["audit", "verify"])
         .run()
@@ -578,11 +607,13 @@ async fn a_command_that_was_cut_off_is_unknown_and_never_repeated_by_itself() {
     running.signal(Signal::SIGKILL);
     running.wait();
     assert_eq!(state_of_repair(&db).await, "started");
+
     let output = compensate(&db, &config, &id, &[]).expect_status(3);
     assert_eq!(
         (code(&output), keys(folder.path()).len()),
         (json!("unknown"), 1)
     );
+
     // Only the participants can confirm that it took effect after all.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'")
         .await;
@@ -621,6 +652,7 @@ pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -
         ),
         ("started", 0)
     );
+
     row
 }
 
@@ -664,11 +696,13 @@ async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+
     let program = Whizbang::new(&db).config(&slowly(20.0));
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
     let running = program.spawn();
     db.until(&format!("SELECT {MAKING}")).await;
     running.signal(Signal::SIGTERM);
+
     let output = running.wait().expect_status(130);
     let error = output
         .stderr
@@ -677,6 +711,7 @@ async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
         .collect::<Vec<_>>();
     assert!(!error.is_empty(), "{}", output.stderr);
     screens.add_text("error", error.join("\n"));
+
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     assert_eq!(
         (count(&db, "refunds").await, count(&db, "wh_outbox").await),

@@ -30,6 +30,7 @@ fn plan(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
         "-o",
         "json",
     ];
+
     Whizbang::new(db)
         .config(config)
         .args(fixed)
@@ -59,11 +60,13 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
         "COMPENSATION_FAILED",
         "PAID",
     ];
+
     let mut letters = Vec::new();
     for (n, state) in (1..).zip(states) {
         checkout(n, state).insert(&db).await;
         letters.push(letter(&db, n).await);
     }
+
     for dead in &letters[..4] {
         let before = db.checksum_wh_tables().await;
         let output = replay(&db, CONFIG, &[dead]).expect_status(6);
@@ -71,10 +74,12 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
         assert!(output.stdout.contains(INCLUDE), "{}", output.stdout);
         assert_eq!(db.checksum_wh_tables().await, before);
     }
+
     // One on its way, and a stream that is no saga's.
     replay(&db, CONFIG, &[&letters[4]]).expect_status(0);
     replay(&db, CONFIG, &[&letter(&db, 99).await]).expect_status(0);
     replay(&db, CONFIG, &[&letters[2], INCLUDE]).expect_status(0);
+
     // A filter plans many: they are skipped and counted, and the others are done.
     let open = letter(&db, 5).await;
     let output =
@@ -82,11 +87,13 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     let summary = &output.json()["summary"];
     let counts = ["matched", "done", "skipped"].map(|key| summary[key].clone());
     assert_eq!(counts, [json!(4), json!(1), json!(3)], "{}", output.stdout);
+
     let back: bool = db
         .scalar(&format!(
             "SELECT recovery_status IN (1, 3) FROM wh_dead_letters WHERE dead_letter_id = '{open}'"
         ))
         .await;
+
     assert!(back);
 }
 
@@ -97,6 +104,7 @@ async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;
     let dead = letter(&db, 1).await;
+
     // The filter's first match, which belongs to no saga.
     db.insert(
         DeadLetter::outbox()
@@ -104,6 +112,7 @@ async fn unreadable_sagas_stop_the_replay() {
             .at("-1h"),
     )
     .await;
+
     let planned = plan(
         &db,
         CONFIG,
@@ -113,6 +122,7 @@ async fn unreadable_sagas_stop_the_replay() {
         .as_str()
         .unwrap()
         .to_owned();
+
     // A query that would change something is refused by the server, within our own transaction too.
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
     let slow = CONFIG.replacen("sla =", "timeout = \"50ms\"\nsla =", 1);
@@ -134,6 +144,7 @@ async fn unreadable_sagas_stop_the_replay() {
             "`timeout`",
         ),
     ];
+
     let before = db.checksum_wh_tables().await;
     for (config, status, told) in &configurations {
         let apply = ["operation", "apply", &planned, "--reason", "r", "--yes"];
@@ -146,14 +157,18 @@ async fn unreadable_sagas_stop_the_replay() {
             let output = output.expect_status(*status);
             assert!(output.stderr.contains(told), "{}", output.stderr);
         }
+
         assert_eq!(db.checksum_wh_tables().await, before, "{told}");
     }
+
     // The failures are recorded. Only the earlier plan is still open.
     let open = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations \
                 WHERE state <> 'failed'";
     assert_eq!(db.scalar::<String>(open).await, planned);
+
     let used: bool = db.scalar("SELECT is_called FROM orders_svc.numbers").await;
     assert!(!used);
+
     // A projection is part of no saga, and catches up whatever the query runs into.
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -162,6 +177,7 @@ async fn unreadable_sagas_stop_the_replay() {
         .await
         .to_string();
     replay(&db, &configurations[1].0, &[&projection]).expect_status(0);
+
     // Including closed sagas makes the query unnecessary.
     replay(&db, &configurations[0].0, &[&dead, INCLUDE]).expect_status(0);
 }
@@ -190,15 +206,18 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
             "-o",
             "json",
         ];
+
         Whizbang::new(&db)
             .config(CONFIG)
             .args(fixed)
             .args(more.iter().copied())
             .run()
     };
+
     let before = db.checksum_wh_tables().await;
     assert_eq!(code(&ask(&[]).expect_status(6)), "saga-closed");
     assert_eq!(db.checksum_wh_tables().await, before);
+
     ask(&[INCLUDE]).expect_status(0);
 }
 
@@ -209,6 +228,7 @@ async fn a_metadata_path_also_identifies_the_saga() {
         r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R-1", "Done": true}'), ('{"ReturnId": "R-2", "Done": false}')"#,
     )
     .await;
+
     let config = format!("{CONFIG}messages = \"metadata.returnId\"\n");
     let of = |id: &str| DeadLetter::outbox().metadata(json!({"returnId": id}));
     let closed = db.insert(of("R-1")).await.to_string();
@@ -217,6 +237,7 @@ async fn a_metadata_path_also_identifies_the_saga() {
         code(&replay(&db, &config, &[&closed]).expect_status(6)),
         "saga-closed"
     );
+
     replay(&db, &config, &[&open]).expect_status(0);
 }
 
@@ -232,6 +253,7 @@ async fn a_message_that_a_compensation_holds_stays_dead_while_the_service_knows_
         .args(compensate)
         .run()
         .expect_status(3);
+
     let held: String = db
         .scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .await;

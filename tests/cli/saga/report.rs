@@ -13,15 +13,18 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
             .insert(&db)
             .await;
     }
+
     for (n, state) in [(11, "FAILED"), (12, "COMPENSATED")] {
         checkout(n, state).times("-80m", "-60m").insert(&db).await;
     }
+
     let money = |n: u32, state: &str, amount: &str, currency: &str| {
         checkout(n, state)
             .with("amount", amount)
             .with("currency", currency)
     };
     money(20, "PAID", "0.10", "EUR").insert(&db).await;
+
     money(
         21,
         "COMPENSATION_FAILED",
@@ -30,6 +33,7 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
     )
     .insert(&db)
     .await;
+
     money(22, "PAID", "7", "USD")
         .times("-2h", "-1m")
         .insert(&db)
@@ -43,6 +47,7 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
         .times("-2h", "-1h")
         .insert(&db)
         .await;
+
     let report = rows(&saga(&db, &["report", "--saga", "checkout", "-o", "json"]).expect_status(0));
     let row = &report[0];
     for (key, value) in [
@@ -65,8 +70,10 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
     ] {
         assert_eq!(row[key], value, "{key} in {row:#}");
     }
+
     let rate = row["success_rate"].as_f64().unwrap();
     assert!((rate - 11.0 / 13.0).abs() < 1e-3, "{rate}");
+
     // Durations are 1 to 10 minutes and twice 20. The median is the sixth of twelve, and p95 is the
     // last.
     let median = row["median_time"].to_string();
@@ -85,12 +92,14 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
         .times("-3h", "-2h")
         .insert(&db)
         .await;
+
     checkout(3, "PAID")
         .times("-30d", "-20d")
         .with("amount", "5")
         .with("currency", "EUR")
         .insert(&db)
         .await;
+
     let report = |args: &[&str]| {
         let args = [&["report", "--saga", "checkout", "-o", "json"], args].concat();
         rows(&saga(&db, &args).expect_status(0)).remove(0)
@@ -109,13 +118,16 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
             .ends_with("T00:00:00.000000Z"),
         "{periods:#?}"
     );
+
     let since = report(&["--since", "1d"]);
     assert_eq!(
         (&since["succeeded"], &since["running"]),
         (&json!(1), &json!(1))
     );
     assert_eq!(since["at_risk"][0]["amount"], "5");
+
     let table = saga(&db, &["report", "--saga", "checkout", "--by", "week"]).expect_status(0);
     assert!(table.stdout.contains("5 EUR"), "{}", table.stdout);
+
     saga(&db, &["report", "--since", "soon"]).expect_status(2);
 }

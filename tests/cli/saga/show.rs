@@ -25,6 +25,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     create_tables(&db).await;
     let id = checkout(1, "PAID").times("-3h", "-90m").insert(&db).await;
     let stream = id.parse().unwrap();
+
     db.execute(&format!(
         "INSERT INTO orders_svc.checkout_steps \
          VALUES ('{id}', 'RESERVED', true, '{}'), ('{id}', 'PAID', NULL, '{}')",
@@ -32,6 +33,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         time("-100m")
     ))
     .await;
+
     db.insert(Row::stored_event(stream, 1).at("-179m")).await;
     let waiting = db
         .insert(
@@ -43,6 +45,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
                 .at("-80m"),
         )
         .await;
+
     let dead = db
         .insert(
             DeadLetter::outbox()
@@ -51,6 +54,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
                 .at("-70m"),
         )
         .await;
+
     db.insert(DeadLetter::outbox()).await;
     let shown = rows(&saga(&db, &["show", &id, "-o", "json"]).expect_status(0)).remove(0);
     let whats: Vec<String> = timeline(&shown).into_iter().map(|(what, _)| what).collect();
@@ -67,6 +71,7 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         ],
         "{shown:#}"
     );
+
     let entries = shown["timeline"].as_array().unwrap();
     assert_eq!(
         (&entries[5]["message_id"], &entries[6]["dead_letter_id"]),
@@ -88,9 +93,11 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
         shown["steps"][1],
         json!({"step": "PAID", "done": null, "state": null, "at": entries[3]["at"]})
     );
+
     let stuck = shown["stuck"].to_string();
     assert!(stuck.contains("30m"), "{stuck}");
     screens.add_text("stuck", stuck);
+
     let table = saga(&db, &["show", &id]).expect_status(0);
     assert!(
         table.stdout.contains(shown["completion"].as_str().unwrap()),
@@ -114,6 +121,7 @@ async fn findings_are_on_the_timeline() {
     );
     let run = |args: &[&str]| Whizbang::new(&db).config(&config).args(args).run();
     run(&["invariant", "check", "odd-one"]).expect_status(1);
+
     run(&[
         "finding",
         "resolve",
@@ -125,6 +133,7 @@ async fn findings_are_on_the_timeline() {
         "--yes",
     ])
     .expect_status(0);
+
     let findings = |id: &str| {
         let shown = rows(&run(&["saga", "show", id, "-o", "json"]).expect_status(0)).remove(0);
         let of_finding = timeline(&shown)
@@ -149,6 +158,7 @@ async fn reserved_without_paid_is_shown_as_what_it_is() {
         "INSERT INTO orders_svc.checkout_steps VALUES ('{id}', 'RESERVED', true, now())"
     ))
     .await;
+
     let shown =
         rows(&saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0)).remove(0);
     screens.add_text("completion", &shown["completion"]);
@@ -161,6 +171,7 @@ async fn messages_are_found_by_their_metadata() {
         r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R-1", "State": "SENT"}')"#,
     )
     .await;
+
     let mine = |id: &str| json!({"saga": {"id": id}});
     let row = |id: &str| {
         WorkTable::Outbox
@@ -170,6 +181,7 @@ async fn messages_are_found_by_their_metadata() {
     };
     let found = db.insert(row("R-1")).await;
     db.insert(row("R-2")).await;
+
     let config = format!("{CONFIG}messages = \"metadata.saga.id\"\n");
     let shown =
         rows(&saga_with(&db, &config, &["show", "R-1", "-o", "json"]).expect_status(0)).remove(0);
@@ -183,9 +195,11 @@ async fn what_is_not_known_of_a_saga_is_reported() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
     saga(&db, &["show", "nonsense"]).expect_status(6);
+
     let output = saga(&db, &["show", &id, &checkout_id(9), "-o", "json"]).expect_status(3);
     assert!(output.stderr.contains(&checkout_id(9)), "{}", output.stderr);
     assert_eq!(rows(&output).len(), 1);
+
     let config = CONFIG.replace("FROM checkout_steps", "FROM gone");
     let output = saga_with(&db, &config, &["show", &id, "-o", "json"]).expect_status(3);
     let shown = rows(&output).remove(0);

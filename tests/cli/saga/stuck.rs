@@ -16,6 +16,7 @@ fn tests(rows: &[Value]) -> Vec<(String, String)> {
             .map(|test| test.as_str().unwrap());
         tests.collect::<Vec<_>>().join(" ")
     };
+
     rows.iter()
         .map(|row| (row["saga_id"].as_str().unwrap().to_owned(), names(row)))
         .collect()
@@ -25,11 +26,13 @@ fn tests(rows: &[Value]) -> Vec<(String, String)> {
 async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_moves_is_not() {
     let mut screens = Screens::new();
     let db = database().await;
+
     // Past its deadline and still running.
     checkout(1, "PAID")
         .with("deadline", &time("-5m"))
         .insert(&db)
         .await;
+
     // Waits for an event that nobody will send.
     checkout(2, "WAITING")
         .times("-25m", "-15m")
@@ -40,8 +43,10 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
         .times("-2h", "-90m")
         .insert(&db)
         .await;
+
     // Slow, but it moves.
     checkout(5, "PAID").times("-3h", "-1m").insert(&db).await;
+
     // Its row changes, but not its progress.
     checkout(6, "PAID")
         .times("-20m", "-1m")
@@ -52,6 +57,7 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
         .times("-9h", "-8h")
         .insert(&db)
         .await;
+
     let output = saga(&db, &["stuck", "--saga", "checkout", "-o", "json"]).expect_status(0);
     let expected = [
         (checkout_id(4), "age progress state"),
@@ -60,6 +66,7 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
         (checkout_id(6), "progress"),
         (checkout_id(3), "state"),
     ];
+
     let mut found = tests(&rows(&output));
     // These two began to be stuck at about the same time.
     found[1..3].sort();
@@ -67,8 +74,10 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     let mut found: Vec<_> = found;
     expected.sort();
     assert_eq!(found[0].0, checkout_id(4), "longest first");
+
     found.sort();
     assert_eq!(found, expected);
+
     let summary = &output.json()["summary"];
     assert_eq!(
         (&summary["looked_at"], &summary["stuck"], &summary["slow"]),
@@ -82,11 +91,13 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
         ),
         (&json!(2), &json!(3), &json!(2))
     );
+
     let by_state = saga(&db, &["stuck", "--test", "state", "-o", "ids"]).expect_status(0);
     assert_eq!(
         by_state.stdout.lines().collect::<Vec<_>>(),
         [checkout_id(4), checkout_id(3)]
     );
+
     let table = saga(&db, &["stuck", "--saga", "checkout"]).expect_status(0);
     screens.add_text(
         "row",
@@ -111,6 +122,7 @@ no_progress = "1m"
 "#;
     let output = saga_with(&db, config, &["stuck", "-o", "json"]).expect_status(0);
     assert_eq!(rows(&output), [Value::Null; 0]);
+
     let summary = &output.json()["summary"];
     for (key, count) in [
         ("age_unknown", 1),
@@ -121,5 +133,6 @@ no_progress = "1m"
     ] {
         assert_eq!(summary[key], count, "{key}");
     }
+
     screens.add_text("stderr", &output.stderr);
 }

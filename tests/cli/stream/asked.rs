@@ -31,6 +31,7 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
     let dead = db
         .insert(DeadLetter::outbox().stream(stream).source(message))
         .await;
+
     for id in [stream, head, event, message, dead] {
         let report = run(&db, &["stream", "blocked", &id.to_string()]);
         assert_eq!(report["data"][0]["message_id"], json!(head), "{id}");
@@ -38,6 +39,7 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         let show = run(&db, &["stream", "show", &id.to_string()]);
         assert_eq!(show["data"].as_array().unwrap().len(), 2, "{id}");
     }
+
     let past = Uuid::now_v7();
     db.insert(Row::stored_event(past, 1)).await;
     let nothing = Whizbang::new(&db)
@@ -45,6 +47,7 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         .run()
         .expect_status(4);
     screens.add(&nothing);
+
     Whizbang::new(&db)
         .args(["stream", "blocked", "no-id"])
         .run()
@@ -61,6 +64,7 @@ async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
             .expect_status(6);
         screens.add(&answer);
     }
+
     let inbox = Uuid::now_v7();
     db.insert(Row::inbox().stream(inbox)).await;
     for verb in ["blocked", "show"] {
@@ -76,6 +80,7 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;
+
     let inbox = db.insert(Row::inbox().stream(stream).at("-9m")).await;
     let shown = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string()])
@@ -86,6 +91,7 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
         "{}",
         shown.stdout
     );
+
     let (_, inbox_lane) = shown.stdout.rsplit_once("\n\ninbox").unwrap();
     assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
     assert_eq!(
@@ -94,11 +100,13 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
         "{inbox_lane}"
     );
     screens.add(&shown);
+
     let whole = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "--wide"])
         .run()
         .expect_status(0);
     screens.add(&whole);
+
     let json = run(&db, &["stream", "blocked", &stream.to_string()]);
     let remedies = json["data"][1]["remedies"].as_array().unwrap();
     assert_eq!(
@@ -114,6 +122,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
     let head = db
         .insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;
+
     let report = run(
         &db,
         &[
@@ -128,6 +137,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         remedy(&report["data"][0], "promote")["command"],
         format!("whizbang promote {head} --schema orders_svc --reason '..'")
     );
+
     let table = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string()])
         .run()
@@ -144,6 +154,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         "{}",
         table.stdout
     );
+
     let ids = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string(), "-o", "ids"])
         .run();
@@ -156,6 +167,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     for (stream, order) in [(stream, "4712"), (other, "4713")] {
         db.insert(Row::outbox().stream(stream).at("-9m").parked())
             .await;
+
         // Neither the head nor its time: the order is in a follower.
         db.insert(
             Row::outbox()
@@ -165,6 +177,7 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
         )
         .await;
     }
+
     let blocked = run(&db, &["stream", "blocked", "--where", "order.no=4712"]);
     let streams: Vec<_> = blocked["data"]
         .as_array()
@@ -173,10 +186,12 @@ async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
         .map(|row| &row["stream_id"])
         .collect();
     assert_eq!(streams, [&json!(stream)]);
+
     let show = run(&db, &["stream", "show", "--where", "order.no=4712"]);
     let rows = show["data"].as_array().unwrap();
     assert_eq!(rows.len(), 2, "the whole stream");
     assert!(rows.iter().all(|row| row["stream_id"] == json!(stream)));
+
     let within = run(
         &db,
         &[
@@ -217,6 +232,7 @@ async fn streams_are_explained_without_dead_letters() {
         .await;
     db.insert(Row::perspective_event().stream(stream).at("-9m").parked())
         .await;
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&lane["message_id"], &remedy(&lane, "promote")["command"]),

@@ -36,6 +36,7 @@ async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
                 .leased_by(holder, "-2m"),
         )
         .await;
+
         let lane = lane(&db, stream, WorkTable::Outbox);
         assert_eq!(
             (&lane["cause"], &lane["state"]),
@@ -53,6 +54,7 @@ async fn without_an_instance_nothing_is_claimed(db: TestDatabase) {
         } else {
             db.insert(table.row().stream(stream).at("-9m")).await;
         }
+
         assert_eq!(
             lane(&db, stream, table)["cause"],
             "unclaimed-no-instance",
@@ -65,6 +67,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     Worker::start(&db).await;
     let stream = Uuid::now_v7();
+
     // Of two instances neither has the rank -1.
     db.insert(
         Row::outbox()
@@ -73,6 +76,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
             .column("partition_number", -5),
     )
     .await;
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&lane["cause"], &lane["columns"]["partition_number"]),
@@ -97,10 +101,12 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
         ])
         .run()
         .expect_status(0);
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "parked");
     assert!(lane["operation_id"].is_string());
     screens.add_text("why", &lane["why"]);
+
     for (change, named) in [
         (["park", "--until", "+2h"], true),
         (["retry", "--at", "+1h"], false),
@@ -112,6 +118,7 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
             .args(record)
             .run()
             .expect_status(0);
+
         let lane = self::lane(&db, stream, WorkTable::Outbox);
         assert_eq!(
             lane["why"].as_str().unwrap().contains("bea "),
@@ -135,6 +142,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
         )
         .await
         .to_string();
+
     let park = [
         "park",
         &head,
@@ -145,6 +153,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
         "--yes",
     ];
     Whizbang::new(&db).args(park).run().expect_status(0);
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&lane["cause"], &lane["at_most_once"]),
@@ -152,6 +161,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     );
     screens.add_text("why", &lane["why"]);
     screens.add_text("verdict", &lane["verdict"]);
+
     let shown = Whizbang::new(&db)
         .args(["message", "show", &head])
         .run()
@@ -167,6 +177,7 @@ async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDataba
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;
+
     let (role, url) = db.create_role().await;
     let dead_letters = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -177,6 +188,7 @@ async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDataba
          GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA orders_svc TO {role}"
     ))
     .await;
+
     let reader = |args: &[&str]| {
         Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", &url)

@@ -25,9 +25,11 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
         .column("coalesce_group", "totals");
     let grouped = db.insert(row.scheduled_in("4m")).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
+
     // It is on its way, whatever waits for it meanwhile.
     assert_eq!(told(&db, grouped, "coalesce worker"), [false; 4]);
     screens.add_text("next", next_step(&db, grouped));
+
     for since in ["now() - interval '20 minutes'", "NULL"] {
         db.execute(&format!(
             "UPDATE wh_outbox SET scheduled_for = {since} WHERE coalesce_group IS NOT NULL"
@@ -42,10 +44,12 @@ async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
     let hog = db
         .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
         .await;
+
     if db.era() >= Era::D {
         db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50")
             .await;
     }
+
     let cure = format!("promote {hog} --table inbox");
     assert_eq!(told(&db, hog, &cure), [db.era() >= Era::D; 4]);
 }
@@ -64,12 +68,14 @@ fn told(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
         &["message", "show", &message],
         &["doctor"],
     ];
+
     looks.map(|look| {
         let output = Whizbang::new(db)
             .args(look.iter().copied())
             .run()
             .expect_status(0);
         let said = format!("{} {}", output.stdout, output.stderr);
+
         said.split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
@@ -89,6 +95,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
             .column("commit_sequence", Value::Null),
     )
     .await;
+
     let held = Row::outbox()
         .id(event)
         .stream(stream)
@@ -97,6 +104,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
     db.insert(held).await;
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(told(&db, event, "commit stamper"), [true; 4]);
+
     let explained = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (
@@ -110,6 +118,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
             &json!(1)
         )
     );
+
     db.execute("UPDATE wh_event_store SET commit_sequence = 1")
         .await;
     assert_eq!(told(&db, event, "commit stamper"), [false; 4]);
@@ -130,14 +139,17 @@ async fn partitions_without_a_live_owner_are_named() {
              VALUES ('partition_ownership_mode', 'map', 'string')"
     ))
     .await;
+
     let stream = Uuid::now_v7();
     let message = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     assert_eq!(told(&db, message, "partition 0"), [true; 4]);
+
     let explained = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&explained["cause"], &explained["stalled"]),
         (&json!("partition-without-owner"), &json!(true))
     );
+
     let hand_over = |deadline: &str| {
         format!(
             "INSERT INTO orders_svc.wh_partition_ownership
@@ -149,6 +161,7 @@ async fn partitions_without_a_live_owner_are_named() {
                    handover_deadline = excluded.handover_deadline"
         )
     };
+
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
         db.execute(&hand_over(deadline)).await;
         assert_eq!(
@@ -161,8 +174,10 @@ async fn partitions_without_a_live_owner_are_named() {
         );
         screens.add_text(deadline, next_step(&db, message));
     }
+
     db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0")
         .await;
+
     // Without the setting the map decides nothing.
     db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'")
         .await;

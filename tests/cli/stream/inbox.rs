@@ -31,6 +31,7 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
         &["message", "show", &other],
         &["doctor"],
     ];
+
     let told = |hog: &str| {
         looks.map(|look| {
             let output = run(look);
@@ -42,12 +43,14 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
                 .contains(&format!("promote {hog} --table inbox"))
         })
     };
+
     let hog = Row::inbox()
         .column("stream_id", Value::Null)
         .column("priority", 50);
     let hog = db.insert(hog).await.to_string();
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
     assert_eq!(told(&hog), [true; 4]);
+
     let cure = [
         "promote",
         &hog,
@@ -84,6 +87,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     screens.add_text("verdict", &lane["verdict"]);
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([later]));
     assert_eq!(remedy(&lane, "retry")["claimable"], 1);
+
     follow(&db, &lane, "retry");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Inbox).await,
@@ -109,6 +113,7 @@ async fn an_inbox_row_without_state_is_never_claimed_until_retried() {
         "the function would destroy it"
     );
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([]));
+
     follow(&db, &lane, "retry");
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([id]));
 }
@@ -121,10 +126,12 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
         .insert(Row::inbox().column("stream_id", Value::Null).at("-9m"))
         .await;
     assert_eq!(explain(&db, id)[0]["cause"], "unclaimed");
+
     // The second has no share in partition 0, and owns some stream.
     let second = db.insert(Row::live_instance().id(Uuid::max())).await;
     db.insert(Row::active_stream(Uuid::now_v7(), Some(second)).column("lease_expiry", time("5m")))
         .await;
+
     let lanes = explain(&db, id);
     assert_eq!(
         (&lanes[0]["cause"], &lanes[0]["stalled"]),
@@ -140,6 +147,7 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-9m");
     let idle = db.insert(row()).await;
+
     let told = |id: Uuid| {
         let lane = explain(&db, id).remove(0);
         let text = |key: &str| lane[key].as_str().unwrap().to_owned();
@@ -157,10 +165,12 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let owned = Uuid::now_v7();
     db.insert(Row::active_stream(owned, Some(owner)).column("lease_expiry", time("1h")))
         .await;
+
     let schedule = db.insert(Row::schedule(1)).await;
     let endless = row()
         .leased_by(live, "1h")
         .column("lease_expiry", Value::Null);
+
     for (row, expected) in [
         (
             row().failed("boom").attempts(2).scheduled_in("2m"),

@@ -29,6 +29,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
         db.insert(Row::outbox().stream(*stream).at("-1m")).await;
         db.insert(Row::outbox().at(at)).await;
     }
+
     let projection = Uuid::now_v7();
     let row = Row::perspective_event;
     items(
@@ -37,6 +38,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
         vec![row().at("-20m").parked(), row().at("-19m")],
     )
     .await;
+
     let expected = [projection, streams[1], streams[2], streams[0]];
 
     let report = run(&db, &["stream", "blocked"]);
@@ -48,6 +50,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
         (&json!(true), &json!(false))
     );
     assert_eq!(data[0]["followers"], 1);
+
     let by_index = if db.era() >= Era::D {
         json!(1)
     } else {
@@ -57,6 +60,7 @@ async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
         data[1]["followers"], by_index,
         "counted by itself only where an index finds them"
     );
+
     let counted = run(
         &db,
         &[
@@ -97,6 +101,7 @@ async fn a_stalled_projection_is_listed(db: TestDatabase) {
             .attempts(7),
     )
     .await;
+
     let report = run(&db, &["stream", "blocked"]);
     let row = &report["data"][0];
     assert_eq!(
@@ -115,17 +120,20 @@ async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
         .insert(Row::outbox().stream(stream).at("-8m").scheduled_in("9m"))
         .await;
     db.insert(Row::inbox().id(id).at("-9m")).await;
+
     let command = |lane: &Value| {
         remedy(lane, "retry")["command"]
             .as_str()
             .unwrap()
             .to_owned()
     };
+
     let blocked = lane(&db, stream, WorkTable::Outbox);
     assert!(
         command(&blocked).contains(&format!("{id} --table outbox")),
         "{blocked}"
     );
+
     follow(&db, &blocked, "retry");
     let next = lane(&db, other, WorkTable::Outbox);
     assert!(!command(&next).contains("--table"), "{next}");
@@ -141,6 +149,7 @@ async fn under_a_filter_nothing_is_said_of_the_other_streams(db: TestDatabase) {
         output.expect_status(0).stderr
     };
     screens.add_text("no filter", said(&[]));
+
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-9m").parked())
         .await;
     for filter in [["--table", "inbox"], ["--where", "t=nobody"]] {
@@ -157,6 +166,7 @@ async fn what_live_instances_work_on_is_listed_on_request(db: TestDatabase) {
         vec![row().leased_by(worker.instance(), "4m"), row()],
     )
     .await;
+
     assert_eq!(run(&db, &["stream", "blocked"])["data"], json!([]));
     assert_eq!(
         run(&db, &["stream", "blocked", "--working"])["data"][0]["cause"],

@@ -46,6 +46,7 @@ fn lane(db: &TestDatabase, id: Uuid, table: WorkTable) -> Value {
         .trim_start_matches("wh_")
         .trim_end_matches("_events");
     let lanes = explain(db, id);
+
     lanes
         .iter()
         .find(|lane| lane["table"] == name)
@@ -69,12 +70,14 @@ fn follow(db: &TestDatabase, lane: &Value, name: &str) {
         .strip_prefix("whizbang ")
         .unwrap()
         .replace("'..'", "test");
+
     // Where the schema tells no generation the command has a place for it.
     assert_eq!(
         words.contains("--generation"),
         name == "promote",
         "{command}"
     );
+
     Whizbang::new(db)
         .args(words.split(' '))
         .args(["--yes"])
@@ -90,6 +93,7 @@ async fn claim_all(worker: &mut Worker, table: WorkTable) -> BTreeSet<Uuid> {
         if ids.is_empty() {
             return claimed;
         }
+
         for id in ids {
             assert!(worker.complete(table, id).await);
             claimed.insert(id);

@@ -29,6 +29,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
         let streams: BTreeSet<&str> = rows.map(|row| row["stream_id"].as_str().unwrap()).collect();
         streams.into_iter().map(str::to_owned).collect()
     };
+
     for table in WorkTable::ALL {
         for place in ["metadata", "scope", "body"] {
             let stream = Uuid::now_v7();
@@ -41,6 +42,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                     _ => row.body(document),
                 }
             };
+
             // Nothing blocks an inbox: the stream is blocked by its outbox.
             db.insert(Row::outbox().stream(stream).at("-9m").parked())
                 .await;
@@ -52,6 +54,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                 }
                 _ => written(table.row()),
             };
+
             let id = db
                 .insert(row.stream(stream).attempts(12).failures(12))
                 .await;
@@ -62,6 +65,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
                 "{value}"
             );
             assert_eq!(streams("show", &condition), [stream.to_string()], "{value}");
+
             let poison = run(&db, &["poison", "list", "--where", &condition]);
             let found: Vec<_> = poison["data"]
                 .as_array()
@@ -72,6 +76,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
             assert_eq!(found, [&json!(id)], "{value}");
         }
     }
+
     assert!(streams("blocked", "order.no=none").is_empty());
 }
 
@@ -86,6 +91,7 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
                 .metadata(json!({"tenant": "zeta"})),
         )
         .await;
+
     db.execute(&format!(
         "CREATE TEMP TABLE copy AS SELECT * FROM wh_outbox WHERE message_id = '{id}';
          INSERT INTO wh_outbox SELECT (jsonb_populate_record(copy, jsonb_build_object('message_id',
@@ -93,10 +99,12 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
              FROM copy, generate_series(1, 1000)"
     ))
     .await;
+
     let show = |condition: &str| {
         let show =
             Whizbang::new(&db).args(["stream", "show", "--limit", "1", "--where", condition]);
         let stderr = show.run().expect_status(0).stderr;
+
         // The cursor of the next page differs between runs.
         stderr
             .lines()
@@ -105,6 +113,7 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
             .join("\n")
     };
     screens.add_text("1001 matches", show("tenant=zeta"));
+
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'"))
         .await;
     screens.add_text("1000 matches", show("tenant=zeta"));
@@ -129,12 +138,14 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
          UPDATE wh_dead_letters SET failure_reason = NULL WHERE dead_letter_id = '{letter}'"
     ))
     .await;
+
     let report = |args: &[&str]| {
         let output = Whizbang::new(&db)
             .args(args)
             .args(["-o", "json"])
             .run()
             .expect_status(0);
+
         (
             output.json()["data"].as_array().unwrap().clone(),
             output.stderr,
@@ -162,6 +173,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         "{rows:?}"
     );
     assert_eq!(shown(&json!(behind))["state"], "blocked");
+
     let dead = rows
         .iter()
         .find(|row| row["dead_letter_id"] == json!(letter))
@@ -176,10 +188,12 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let next = message[0]["next"].to_string();
     assert!(next.contains(&odd.to_string()), "{message:?}");
     screens.add_text("next", next);
+
     let one = Whizbang::new(&db)
         .args(["stream", "blocked", &stream.to_string()])
         .run()
         .expect_status(0);
+
     screens.add(&one);
 }
 
@@ -194,6 +208,7 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
         )
         .await;
     }
+
     for command in [
         &["stream", "blocked"][..],
         &["stream", "show", &stream.to_string()],
@@ -209,17 +224,20 @@ async fn paging_continues_after_any_name(db: TestDatabase) {
                     .iter()
                     .flatten(),
             );
+
             let page = run(&db, &words);
             let name = page["data"][0]["perspective_name"]
                 .as_str()
                 .unwrap()
                 .to_owned();
             assert!(seen.insert(name), "{page}");
+
             after = page["page"]["next"].as_str().map(str::to_owned);
             if after.is_none() {
                 break;
             }
         }
+
         assert_eq!(seen.len(), 3, "{command:?}: {seen:?}");
     }
 }
@@ -240,11 +258,13 @@ async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDa
         run(&db, &["stream", "blocked"])["data"][0]["cause"],
         "at-most-once"
     );
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&lane["at_most_once"], &lane["later_occurrences"]),
         (&json!(schedule), &json!(1))
     );
+
     let dead = db.insert(DeadLetter::outbox().metadata(metadata)).await;
     let shown = run(&db, &["dlq", "show", &dead.to_string()]);
     assert_eq!(shown["data"][0]["at_most_once"], json!(schedule));

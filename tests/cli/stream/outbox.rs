@@ -63,6 +63,7 @@ async fn a_parked_outbox_row_blocks_its_followers(db: TestDatabase) {
         claim_all(&mut worker, WorkTable::Outbox).await,
         set([first])
     );
+
     follow(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
@@ -96,6 +97,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
         "its own next claim dead-letters it"
     );
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+
     // It is at the cap, so the command has the flag without which retry refuses.
     follow(&db, &lane, "retry");
     assert_eq!(
@@ -110,6 +112,7 @@ async fn further_blockers_go_on_blocking(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = |at: &str| Row::outbox().stream(stream).at(at);
     db.insert(row("-9m").scheduled_in("4m")).await;
+
     let between = db.insert(row("-8m")).await;
     let second = db.insert(row("-7m").parked()).await;
     db.insert(row("-6m")).await;
@@ -120,12 +123,14 @@ async fn further_blockers_go_on_blocking(db: TestDatabase) {
         (&json!(2), &json!(3))
     );
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
+
     let promote = remedy(&lane, "promote");
     assert_eq!(
         (&promote["claimable"], &promote["still_blocked_by"]),
         (&json!(1), &json!(1))
     );
     screens.add_text("effect", &promote["effect"]);
+
     follow(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
@@ -145,6 +150,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
                 .leased_by(other, "5m"),
         )
         .await;
+
     let follower = db
         .insert(
             Row::outbox()
@@ -153,11 +159,13 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
                 .column("partition_number", Value::Null),
         )
         .await;
+
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(
         (&lane["state"], &lane["followers"]),
         (&json!("waiting"), &Value::Null)
     );
+
     let show = run(&db, &["stream", "show", &stream.to_string()]);
     assert_eq!(show["data"][0]["state"], "live-lease");
     assert_eq!(show["data"][0]["message_id"], json!(leased));
@@ -173,6 +181,7 @@ async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let at = crate::support::row::time("-5m");
     db.insert(Row::outbox().stream(stream).at(&at).parked())
         .await;
+
     let twin = db.insert(Row::outbox().stream(stream).at(&at)).await;
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["followers"], 0);
@@ -191,6 +200,7 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     };
     let head = db.insert(occurrence("-9m").failed("boom").parked()).await;
     db.insert(Row::schedule_run(schedule, head)).await;
+
     let later = db.insert(occurrence("-8m")).await;
 
     let lane = lane(&db, stream, WorkTable::Outbox);
@@ -204,9 +214,11 @@ async fn an_at_most_once_occurrence_names_its_schedule(db: TestDatabase) {
     );
     assert!(lane["next_fire_at"].is_string() && lane["fired_at"].is_string());
     assert_eq!(lane["later_occurrences"], 1);
+
     let retry = remedy(&lane, "retry")["command"].as_str().unwrap();
     assert!(retry.contains("--break-at-most-once"), "{retry}");
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
+
     follow(&db, &lane, "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
@@ -226,12 +238,14 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
         (&json!(free), &Value::Null)
     );
     assert_ne!(lanes[0]["state"], "blocked");
+
     let lane = &explain(&db, parked)[0];
     assert_eq!(
         (&lane["state"], &lane["cause"]),
         (&json!("stalled"), &json!("parked"))
     );
     assert_eq!(lane["followers"], Value::Null);
+
     let listed = run(&db, &["stream", "blocked"]);
     assert_eq!(
         (&listed["data"][0]["message_id"], &listed["data"][1]),
@@ -262,17 +276,20 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
         (&explained["cause"], &explained["state"]),
         (&json!("coalescing"), &json!(state))
     );
+
     let later = db.insert(Row::outbox().stream(stream).at("-8m")).await;
     assert_eq!(
         lane(&db, stream, WorkTable::Outbox)["state"] == "blocked",
         blocks
     );
+
     let listed = run(&db, &["stream", "blocked"]);
     assert_eq!(
         listed["data"].as_array().unwrap().len(),
         usize::from(blocks),
         "{listed}"
     );
+
     let promote = [
         "promote",
         &grouped.to_string(),
@@ -281,12 +298,14 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
         "--reason",
         "r",
     ];
+
     let plan = Whizbang::new(&db)
         .args(promote)
         .args(["--dry-run", "-o", "json"])
         .run()
         .expect_status(0);
     screens.add_text("message", &plan.json()["data"][0]["message"]);
+
     if blocks {
         assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
         Whizbang::new(&db)
@@ -295,6 +314,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
             .run()
             .expect_status(0);
     }
+
     assert_eq!(
         claim_all(&mut worker, WorkTable::Outbox).await,
         set([later])
@@ -312,12 +332,14 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     let second = db
         .insert(Row::outbox().stream(stream).at("-8m").parked())
         .await;
+
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, stream_id)
          SELECT gen_random_uuid(), 'X', '{}', '{}', gen_random_uuid()
            FROM generate_series(1, 200000)",
     )
     .await;
+
     let output = Whizbang::new(&db)
         .args([
             "stream",

@@ -39,6 +39,7 @@ async fn a_projection_leased_by_a_vanished_instance_blocks(db: TestDatabase) {
         set([])
     );
     assert_eq!(remedy(&lane, "release")["claimable"], 3);
+
     follow(&db, &lane, "release");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
@@ -97,6 +98,7 @@ async fn a_blocked_perspective_leaves_the_others_alone(db: TestDatabase) {
         claim_all(&mut worker, WorkTable::Perspective).await,
         set([ids[2]])
     );
+
     follow(&db, &lanes[0], "promote");
     assert_eq!(
         claim_all(&mut worker, WorkTable::Perspective).await,
@@ -135,6 +137,7 @@ async fn a_dead_owner_keeps_its_projections(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     db.insert(Row::active_stream(stream, Some(gone))).await;
     items(&db, stream, vec![Row::perspective_event().at("-9m")]).await;
+
     let lane = lane(&db, stream, WorkTable::Perspective);
     assert_eq!(
         (&lane["cause"], &lane["stalled"]),
@@ -158,8 +161,10 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
                 .attempts(4),
         )
         .await;
+
     let lane = |db: &TestDatabase| lane(db, stream, WorkTable::Perspective);
     assert_eq!(lane(&db)["cause"], "never-event-missing");
+
     let event = lane(&db)["event_id"].as_str().unwrap().to_owned();
     db.insert(
         Row::stored_event(stream, 1)
@@ -167,9 +172,11 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
             .column("commit_sequence", Value::Null),
     )
     .await;
+
     assert_eq!(lane(&db)["cause"], "never-event-unstamped");
     assert_eq!(lane(&db)["stalled"], true);
     assert_eq!(remedy(&lane(&db), "retry")["command"], Value::Null);
+
     // The claim itself does not look at the event.
     assert_eq!(worker.claim(WorkTable::Perspective).await, [id]);
     assert_eq!(
@@ -177,6 +184,7 @@ async fn an_event_that_is_missing_or_unstamped_is_leased_again_and_again(db: Tes
         "never-event-unstamped",
         "also while it is leased"
     );
+
     db.execute("UPDATE wh_event_store SET commit_sequence = 7")
         .await;
     assert_eq!(lane(&db)["cause"], "live-lease");
@@ -192,11 +200,13 @@ async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
         lane(&db, stream, WorkTable::Perspective)["cause"],
         "cursor-rewinding"
     );
+
     db.execute(
         "UPDATE wh_perspective_cursors SET stream_lock_instance_id = gen_random_uuid(),
          stream_lock_expiry = now() + interval '1 minute', stream_lock_reason = 'rewind'",
     )
     .await;
+
     let lane = lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "cursor-locked");
     assert!(
@@ -211,6 +221,7 @@ async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.execute("ALTER TABLE wh_perspective_events ALTER COLUMN partition_number DROP NOT NULL")
         .await;
+
     let row = Row::perspective_event()
         .at("-9m")
         .column("partition_number", Value::Null);

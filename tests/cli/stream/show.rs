@@ -32,6 +32,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
             .processed("1s"),
     )
     .await;
+
     let letter = db
         .insert(DeadLetter::outbox().stream(stream).source(dead).status(2))
         .await;
@@ -45,6 +46,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
         [inbox, "inbox", 1, false, null],
         [item, "perspective", 1, false, null],
     ]);
+
     let columns = [
         "message_id",
         "table",
@@ -52,14 +54,17 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
         "blocks",
         "dead_letter_id",
     ];
+
     let rows = |report: &Value| -> Vec<Value> {
         let data = report["data"].as_array().unwrap();
         data.iter()
             .map(|row| json!(columns.map(|column| row[column].clone())))
             .collect()
     };
+
     let report = run(&db, &["stream", "show", &stream.to_string()]);
     assert_eq!(json!(rows(&report)), expected);
+
     let states: Vec<_> = report["data"]
         .as_array()
         .unwrap()
@@ -81,11 +86,13 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
             "--limit".to_owned(),
             "2".to_owned(),
         ];
+
         args.extend(
             after
                 .iter()
                 .flat_map(|cursor| ["--after".to_owned(), cursor.clone()]),
         );
+
         let page = run(&db, &args.iter().map(String::as_str).collect::<Vec<_>>());
         paged.extend(rows(&page));
         match page["page"]["next"].as_str() {
@@ -93,6 +100,7 @@ async fn a_stream_shows_its_rows_in_order_and_its_dead_letters_among_them(db: Te
             None => break,
         }
     }
+
     assert_eq!(json!(paged), expected, "the pages together are the whole");
 }
 
@@ -123,6 +131,7 @@ async fn the_states_shown_are_what_a_claim_takes(db: TestDatabase) {
     ] {
         db.insert(row).await;
     }
+
     let item = || Row::perspective_event().at("-20m");
     items(
         &db,

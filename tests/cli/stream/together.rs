@@ -105,6 +105,7 @@ fn lanes() -> impl Strategy<Value = Vec<Lane>> {
         around,
         rows,
     });
+
     prop::collection::vec(lane, LANES)
 }
 
@@ -117,6 +118,7 @@ struct Instances {
 async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: usize) -> Vec<Uuid> {
     let table = *lane.table.get(&WorkTable::ALL);
     let stream = Uuid::now_v7();
+
     // One in eight is without stream, where the table allows that.
     let alone = number.is_multiple_of(8) && table != WorkTable::Perspective;
     match lane.around {
@@ -140,6 +142,7 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
         }
         StreamCondition::Nothing => {}
     }
+
     let mut rows = Vec::new();
     let mut at = time(&format!("-{}m", 200 - number));
     for (version, (trouble, twin)) in (1..).zip(&lane.rows) {
@@ -149,6 +152,7 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
                 (200 - number) * 60 - usize::try_from(version).unwrap()
             ));
         }
+
         let row = table.row().at(&at).stream(stream);
         let row = if alone {
             row.column("stream_id", Value::Null)
@@ -173,8 +177,10 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
             row
         };
         let row = troubled(db.era(), table, row, *trouble, instances);
+
         rows.push(db.insert(row).await);
     }
+
     if alone { rows } else { vec![stream] }
 }
 
@@ -214,6 +220,7 @@ fn listed(lane: &Value) -> Option<(String, String)> {
     };
     let idle = |(_, cause): &(String, String)| cause != "live-lease";
     let stands = |cause: &str| lane["state"] == "stalled" || cause.starts_with("cursor-");
+
     if lane["state"] == "blocked" {
         // A row that a live instance is processing is fine, but a blocker behind it counts.
         let further = lane["further_blockers"]
@@ -222,6 +229,7 @@ fn listed(lane: &Value) -> Option<(String, String)> {
             .unwrap_or_default();
         return [lane.clone()].iter().chain(&further).map(head).find(idle);
     }
+
     Some(head(lane)).filter(|(_, cause)| stands(cause))
 }
 
@@ -233,6 +241,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         .await;
     let gone = db.insert(Row::gone_instance()).await;
     let instances = Instances { live, gone };
+
     // In era D an inbox row without stream waits for the second instance, which owns some stream.
     let second = Row::live_instance()
         .id(Uuid::max())
@@ -263,6 +272,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
             .args(["stream", "blocked", &id.to_string(), "-o", "json"])
             .run()
             .json();
+
         for said in report["data"].as_array().unwrap() {
             let row = rows.iter().find(|row| {
                 ["table", "perspective_name", "stream_id"]
@@ -270,11 +280,13 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
                     .all(|key| row[*key] == said[*key])
                     && (!said["stream_id"].is_null() || row["message_id"] == said["message_id"])
             });
+
             let found = row.map(|row| {
                 let text = |key: &str| row[key].as_str().unwrap().to_owned();
                 (text("message_id"), text("cause"))
             });
             assert_eq!(found, listed(said), "{lane:?}\n{said:#}");
+
             explained += usize::from(row.is_some());
             let Some(row) = row.filter(|row| row["message_id"] == said["message_id"]) else {
                 continue;
@@ -286,6 +298,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
             );
         }
     }
+
     assert_eq!(explained, rows.len(), "every row listed is explained");
 
     // The totals match the rows.
@@ -298,6 +311,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         "stalled": stalled, "by_themselves": rows.len() - stalled, "blocked": blocked, "not_searched": [],
     });
     assert_eq!(list["summary"], numbers);
+
     let only = run(&db, &["stream", "blocked", "--limit", "500", "--stalled"]);
     let ids = |rows: &Value| -> Vec<Value> {
         rows.as_array()
@@ -306,6 +320,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
             .map(|row| row["message_id"].clone())
             .collect()
     };
+
     let expected: Vec<Value> = rows
         .iter()
         .filter(|row| row["stalled"] == true)
@@ -323,20 +338,24 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         let page = page.run().expect_status(0).json();
         paged.extend(ids(&page["data"]));
         assert_eq!(page["summary"], numbers);
+
         match page["page"]["next"].as_str() {
             Some(cursor) => after = vec!["--after".to_owned(), cursor.to_owned()],
             None => break,
         }
     }
+
     assert_eq!(paged, ids(&list["data"]));
 
     let overview = run(&db, &["overview"]);
     assert_eq!(overview["summary"], numbers);
+
     let record = &overview["data"][0];
     assert_eq!(
         (&record["blocked_streams"], &record["stalled_streams"]),
         (&json!(blocked), &json!(stalled))
     );
+
     let worst: Vec<Value> = rows.iter().take(5).map(shown).collect();
     assert_eq!(
         record["worst_streams"]
@@ -363,6 +382,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
                 let (_, rest) = warning.as_str()?.split_once(": ")?;
                 rest.split_once(" row")?.0.parse::<u64>().ok()
             });
+
         // Finished rows and rows scheduled with their group cannot be parked.
         if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
             assert_eq!(

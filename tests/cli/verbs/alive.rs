@@ -53,12 +53,14 @@ async fn a_row_of_an_instance_that_the_service_calls_alive_is_left_alone(db: Tes
         let before = db.checksum_wh_tables().await;
         refused(&db, &held);
         assert_eq!(db.checksum_wh_tables().await, before);
+
         let overview = Whizbang::new(&db)
             .args(["overview", "-o", "json"])
             .run()
             .expect_status(0)
             .json();
         assert_eq!(overview["data"][0]["instances_live"], 1);
+
         alive(&db, "false").await;
         change(&db, 0, &["release", &held]);
     }
@@ -70,6 +72,7 @@ async fn without_the_function_the_instance_s_own_window_counts(db: TestDatabase)
          ALTER TABLE wh_service_instances ADD COLUMN IF NOT EXISTS liveness_window_seconds int",
     )
     .await;
+
     let patient = db
         .insert(pooled().column("liveness_window_seconds", 90))
         .await;
@@ -83,6 +86,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     let instance = db.insert(pooled()).await;
     let held = text(db.insert(Row::outbox().leased_by(instance, "5m")).await);
     alive(&db, "1 / 0 = 0").await;
+
     let before = db.checksum_wh_tables().await;
     for args in [
         &["overview"][..],
@@ -95,6 +99,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
         let told = [output.stdout, output.stderr].concat();
         assert!(told.contains("wh_instance_is_live"), "{told}");
     }
+
     assert_eq!(db.checksum_wh_tables().await, before);
 
     alive(&db, "true").await;
@@ -102,6 +107,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
         "REVOKE EXECUTE ON FUNCTION {SCHEMA}.wh_instance_is_live FROM PUBLIC"
     ))
     .await;
+
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(&db)
         .args(["migrate", "grants", "--role", &role, "--read-only"])
@@ -112,12 +118,14 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     let others = grants.stdout.replace(&execute, "--");
     let grants = grants.stdout;
     assert!(grants.contains(&execute), "{grants}");
+
     let look = || {
         Whizbang::new(&db)
             .env("WHIZBANG_DATABASE_URL", &url)
             .args(["stream", "blocked"])
             .run()
     };
+
     db.execute(&others).await;
     let output = look().expect_status(9);
     assert!(
@@ -125,6 +133,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
         "{}",
         output.stderr
     );
+
     db.execute(&grants).await;
     look().expect_status(0);
 }

@@ -31,10 +31,12 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         let stream = Uuid::now_v7();
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
         db.insert(table.row().stream(stream).at("-1m")).await;
+
         let change = |args: &[&str]| item(&program(&db, args).run().expect_status(0));
         let parked = change(&["park", &text(head)]);
         assert_eq!(parked["result"], "done", "{parked}");
         screens.add_text("warnings", &parked["warnings"]);
+
         // The timeout cancelled only the count, not the transaction.
         assert_eq!(
             state(&db, table, head, "scheduled_for").await.as_deref(),
@@ -54,6 +56,7 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
             .await;
         let retried = change(&["retry", &text(last)]);
         screens.add_text("warnings", &retried["warnings"]);
+
         let promoted = change(&["promote", &text(head), "--generation", "g"]);
         screens.add_text("message", &promoted["message"]);
     }
@@ -70,15 +73,18 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
            FROM generate_series(1, 10000)"
     ))
     .await;
+
     let output = program(&db, &["park", &text(head), "--dry-run"])
         .run()
         .expect_status(0);
     screens.add_text("warnings", &item(&output)["warnings"]);
+
     db.execute(
         "DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox \
          WHERE message_type = 'X' LIMIT 9000)",
     )
     .await;
+
     let output = program(&db, &["park", &text(head), "--dry-run"])
         .run()
         .expect_status(0);

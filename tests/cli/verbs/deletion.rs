@@ -19,12 +19,14 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     } else {
         "wh_inbox AS i JOIN wh_inbox AS s USING (message_id)"
     };
+
     let steps: [&[&str]; 4] = [
         &["unpark"],
         &["retry"],
         &["retry", "--at", "+6h"],
         &["release"],
     ];
+
     for verb in steps {
         // Half of the seven days are left, or less.
         for (age, renewed) in [("-3d", false), ("-4d", true), ("-8d", true)] {
@@ -53,6 +55,7 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                     .iter()
                     .any(|item| item["message"].to_string().contains("received_at"));
                 assert_eq!(told, renewed, "{verb:?} {age}: {}", output.stdout);
+
                 db.execute("SELECT perform_maintenance()").await;
                 let young = "least(i.received_at, s.received_at) > now() - interval '1 minute'";
                 let found: bool = db
@@ -91,6 +94,7 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
     };
     let parked = db.insert(row()).await;
     change(&db, 0, &["park", &text(parked), "--accept-deletion"]);
+
     let leased = db
         .insert(row().message_type("Kept.Leased").leased_by(gone, "1h"))
         .await;
@@ -102,6 +106,7 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
         (&["release"], leased, "Kept.Leased"),
         (&["retry", "--at", "+8d"], retried, "Kept.Retried"),
     ];
+
     for (verb, id, kind) in steps {
         let before = db.checksum_wh_tables().await;
         for which in [&[text(id).as_str()][..], &["--type", kind]] {
@@ -113,7 +118,9 @@ async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
                 output.stdout
             );
         }
+
         assert_eq!(before, db.checksum_wh_tables().await);
+
         let output = change(&db, 0, &[verb, &[&text(id), "--accept-deletion"]].concat());
         assert!(
             !item(&output)["message"]

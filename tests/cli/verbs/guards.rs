@@ -51,6 +51,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
             );
             assert_eq!(codes(&output), [json!("processed")], "{verb:?} {table:?}");
         }
+
         assert_eq!(before, db.checksum_wh_tables().await);
     }
 }
@@ -59,6 +60,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
     let mut screens = Screens::per_era();
     let live = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
+
     for table in WorkTable::ALL {
         for verb in VERBS {
             let row = || {
@@ -73,6 +75,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             let output = change(&db, 6, &line(verb, &id, &["--break-at-most-once"]));
             assert_eq!(codes(&output), [json!("leased")], "{verb:?} {table:?}");
             assert_eq!(before, db.checksum_wh_tables().await);
+
             let output = change(&db, 0, &line(verb, &id, &["--steal"]));
             assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
             screens.add_text(
@@ -81,6 +84,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             );
         }
     }
+
     // An infinite lease counts. The lease of a vanished instance does not.
     for verb in VERBS {
         let row = || {
@@ -93,6 +97,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
         let endless = text(db.insert(row().column("instance_id", text(live))).await);
         change(&db, 6, &line(verb, &endless, &[]));
         let id = text(db.insert(row().leased_by(gone, "5m")).await);
+
         change(&db, 0, &line(verb, &id, &[]));
     }
 }
@@ -106,12 +111,14 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
             .parked()
             .leased_by(gone, "5m")
     };
+
     let verbs: [&[&str]; 4] = [
         &["unpark", "--reset-attempts"],
         &["retry", "--reset-attempts"],
         &["release"],
         &["promote", "--generation", "g", "--let-service-recover"],
     ];
+
     for verb in verbs {
         let id = text(db.insert(row()).await);
         let output = change(&db, 6, &line(verb, &id, &["--steal"]));
@@ -122,8 +129,10 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
                 .unwrap()
                 .contains(&text(schedule))
         );
+
         change(&db, 0, &line(verb, &id, &["--break-at-most-once"]));
     }
+
     // The service may write the keys in either way.
     let words = json!({"ScheduleId": schedule, "DeliveryGuarantee": "AtMostOnce"});
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
@@ -137,11 +146,13 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
             "{table:?}"
         );
     }
+
     // Promoted and held, it cannot run again. It would after a timed park, or once its lease is
     // released.
     let leased = Row::outbox()
         .occurrence_of(schedule, 1)
         .leased_by(gone, "5m");
+
     for row in [row(), leased] {
         let id = text(db.insert(row).await);
         assert_eq!(
@@ -149,6 +160,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
             [json!("at-most-once")]
         );
     }
+
     let id = text(db.insert(row()).await);
     change(&db, 0, &["promote", &id, "--generation", "g"]);
     let often = text(
@@ -162,10 +174,12 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(Row::outbox().processed("-1m")).await;
     db.insert(Row::inbox().id(id).processed("-1m")).await;
+
     for verb in VERBS {
         let output = change(&db, 6, &line(verb, &text(id), &[]));
         let item = item(&output);
         assert_eq!(codes(&output), [json!("ambiguous")]);
+
         // An objection to one of the two rows is attributed to neither.
         assert_eq!(
             (&item["table"], &item["message_id"]),
@@ -173,9 +187,11 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
             "{verb:?}"
         );
         screens.add_text("message", &item["message"]);
+
         let output = change(&db, 6, &line(verb, &text(id), &["--expect", "1"]));
         screens.add_text("message", &super::item(&output)["message"]);
     }
+
     let id = db.insert(Row::outbox()).await;
     db.insert(Row::inbox().id(id)).await;
     change(
@@ -190,6 +206,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
             "wh_inbox",
         ],
     );
+
     assert_eq!(
         state(&db, WorkTable::Outbox, id, "message_id").await,
         Some(text(id))
@@ -219,6 +236,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
         );
         screens.add_text("message", &item["message"]);
     }
+
     let recovered = DeadLetter::outbox()
         .status(3)
         .column("recovered_at", "2026-11-01T00:00:00Z");
@@ -252,6 +270,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
             );
         }
     }
+
     db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3")
         .await;
     let output = change(&db, 6, &["retry", &text(message)]);
@@ -264,7 +283,9 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
     for verb in VERBS {
         change(&db, 6, &line(verb, &text(id), &[]));
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     let records: (i64, i64) = sqlx::query_as(
         "SELECT count(*) FILTER (WHERE state = 'refused' AND skipped = 1), (SELECT count(*)
            FROM whizbang_operator.audit)
@@ -297,10 +318,12 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
                 "{stderr}"
             );
             screens.add_text(&format!("{} {table:?}", verb[0]), stderr);
+
             change(&db, 0, &line(verb, &id, &["--dry-run", "--steal"]));
             assert_eq!(before, db.checksum_wh_tables().await, "{verb:?}");
         }
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -322,6 +345,7 @@ async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
         [json!("not-found"), json!(null), json!("malformed-id")]
     );
     screens.add_text("stderr", &output.stderr);
+
     let summary = output.json()["summary"].clone();
     assert_eq!(
         (&summary["matched"], &summary["done"], &summary["failed"]),
@@ -336,11 +360,13 @@ async fn approval_and_usage_come_first_and_leave_no_record(db: TestDatabase) {
             .args(line(verb, &id, &["--reason", "test"]))
             .run();
         output.expect_status(5);
+
         Whizbang::new(&db)
             .args(line(verb, &id, &["--yes"]))
             .run()
             .expect_status(2);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -374,6 +400,7 @@ async fn a_reason_that_lost_its_quotes_is_refused() {
             refused.stderr
         );
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -397,12 +424,14 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         let parked = text(db.insert(row("infinity")).await);
         let due = text(db.insert(row("-1m")).await);
         let before = db.checksum_wh_tables().await;
+
         let schedules: [&[&str]; 4] = [
             &["park"],
             &["park", "--until", "+1h"],
             &["retry", "--reset-attempts"],
             &["retry", "--at", "+1h"],
         ];
+
         for id in [&waits, &due] {
             for verb in schedules {
                 let output = change(&db, 6, &line(verb, id, &[]));
@@ -410,13 +439,16 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
                 screens.add_text("message", &item(&output)["message"]);
             }
         }
+
         assert_eq!(
             codes(&change(&db, 6, &["unpark", &parked])),
             [json!("coalescing")]
         );
         assert_eq!(before, db.checksum_wh_tables().await);
+
         // The stated reason is true: the row is not claimed, due or not.
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
+
         for verb in [&["release"][..], &["promote", "--generation", "g"]] {
             let output = change(&db, 0, &line(verb, &waits, &[]));
             screens.add_text("warnings", &item(&output)["warnings"]);

@@ -48,9 +48,11 @@ async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestD
 
     let output = change(&db, 0, &["unpark", &text(head)]);
     screens.add_text("message", &item(&output)["message"]);
+
     // One row of a stream at a time in era D, all of them before.
     let ran = worker.round(WorkTable::Outbox, |_| Step::Done).await;
     assert_eq!(ran[0], head);
+
     let rest = worker.round(WorkTable::Outbox, |_| Step::Done).await;
     assert!(ran.contains(&follower) || rest.contains(&follower));
 }
@@ -61,6 +63,7 @@ async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) 
     let stream = Uuid::now_v7();
     let head = db.insert(Row::perspective_event().stream(stream)).await;
     db.insert(Row::perspective_event().stream(stream)).await;
+
     let other = db
         .insert(Row::perspective_event().stream(stream).perspective("Other"))
         .await;
@@ -90,6 +93,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     ] {
         let output = change(&db, 6, args);
         assert_eq!(codes(&output), [json!("deletion")]);
+
         let message = item(&output)["message"].as_str().unwrap().to_owned();
         assert!(
             message.contains(&format!("whizbang promote {id}")),
@@ -97,7 +101,9 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
         );
         assert!(message.contains("--accept-deletion"), "{message}");
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     // Four days until then, less the day that an instance is given to claim it.
     change(&db, 0, &["park", &text(id), "--until", "+3d"]);
     change(&db, 0, &["park", &text(id), "--accept-deletion"]);
@@ -117,12 +123,14 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
          WHERE setting_key = 'stuck_inbox_retention_days'",
     )
     .await;
+
     let output = change(&db, 78, &["park", &text(id), "--until", "+2d"]);
     assert!(
         output.stderr.contains("stuck_inbox_retention_days"),
         "{}",
         output.stderr
     );
+
     change(
         &db,
         0,
@@ -148,6 +156,7 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
         .await
         .is_some_and(|answer| answer == "true");
         assert!(soon, "{table:?}");
+
         let recorded: bool = db
             .scalar(
                 "SELECT (parameters ->> 'until')::timestamptz BETWEEN now() + interval '110m'
@@ -156,6 +165,7 @@ async fn a_timed_park_is_not_permanent(db: TestDatabase) {
             )
             .await;
         assert!(recorded, "{table:?}");
+
         change(&db, 0, &["unpark", &text(id)]);
         assert_eq!(
             state(&db, table, id, "scheduled_for").await,
@@ -174,6 +184,7 @@ async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
     ] {
         change(&db, 2, &args);
     }
+
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
             .await,
@@ -202,6 +213,7 @@ async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
             0,
             &["park", &text(id), "--accept-deletion", "--actor", "ada"],
         );
+
         let output = change(&db, 0, &["unpark", &text(id)]);
         assert_eq!(
             state(&db, table, id, "scheduled_for").await,
@@ -218,6 +230,7 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row().parked()).await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
+
         change(&db, 0, &["unpark", &text(id)]);
         assert!(
             state(&db, table, id, "scheduled_for").await.is_some(),
@@ -238,6 +251,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
             } else {
                 vec![verb, "--type", "Parked.*"]
             };
+
             for more in [&["--dry-run"][..], &[]] {
                 let output = change(&db, 0, &[&words[..], more].concat());
                 assert!(
@@ -246,6 +260,7 @@ async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
                     output.stdout
                 );
             }
+
             db.execute("DELETE FROM wh_outbox").await;
         }
     }
@@ -257,7 +272,9 @@ async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestData
         codes(&change(&db, 6, &["unpark", &text(id)])),
         [json!("not-parked")]
     );
+
     change(&db, 0, &["park", &text(id), "--until", "+2h"]);
+
     // A worker that had it reports a failure, which writes a schedule of its own.
     db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '5m'")
         .await;
@@ -279,17 +296,20 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
             .iter()
             .find(|lane| lane["message_id"] == json!(id))
             .cloned();
+
         let dry = change(
             &db,
             0,
             &["unpark", &text(id), "--reset-attempts", "--dry-run"],
         );
         let told = item(&dry)["message"].as_str().unwrap().contains("ada ");
+
         (
             lane.is_some_and(|lane| lane["operation_id"].is_string()),
             told,
         )
     };
+
     let endings: [&[&[&str]]; 5] = [
         &[],
         &[&["unpark"]],
@@ -301,14 +321,17 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
         // Claimed since: somebody let it go.
         &[&["worker"]],
     ];
+
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         for ending in endings {
             let stream = Uuid::now_v7();
             let event = Uuid::now_v7();
             db.insert(Row::stored_event(stream, 1).id(event)).await;
+
             let row = table.row().stream(stream).event(event).scheduled_in("1h");
             let id = db.insert(row).await;
             change(&db, 0, &["park", &text(id), "--actor", "ada"]);
+
             for verb in ending {
                 if *verb == ["worker"] {
                     let name = table.name();
@@ -321,6 +344,7 @@ async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
                     change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
                 }
             }
+
             // Then somebody else parks it, by other means.
             let name = table.name();
             let key = table.key();
@@ -344,12 +368,14 @@ async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
             [json!("at-cap")],
             "{table:?}"
         );
+
         change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
         assert_eq!(
             state(&db, table, id, "attempts").await.as_deref(),
             Some("0"),
             "{table:?}"
         );
+
         let id = db
             .insert(table.row().attempts(12).failures(12).parked())
             .await;
@@ -366,6 +392,7 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
     for (answer, status, schedule) in [("n", 5, None), ("y", 3, Some("infinity"))] {
         let program = Whizbang::new(&db).args(["park", &text(head), "no-id", "--reason", "test"]);
         let mut terminal = program.spawn_on_terminal();
@@ -403,6 +430,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")
             .await;
         terminal.send("y");
+
         let done = terminal.finish().expect_status(3);
         assert!(
             done.stdout
@@ -410,6 +438,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
             "{}",
             done.stdout
         );
+
         let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
         assert_eq!(
             (schedule(free).await.as_deref(), schedule(held).await),

@@ -56,6 +56,7 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
                 .scheduled_in("5m"),
         )
         .await;
+
     let follower = db.insert(Row::outbox().stream(stream).at("-1m")).await;
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
@@ -89,6 +90,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
                 .parked(),
         )
         .await;
+
     let follower = db.insert(Row::perspective_event().stream(stream)).await;
     let elsewhere = db
         .insert(
@@ -125,6 +127,7 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
             .insert(row("-3m").scheduled_in("2099-01-01T00:00:00.000000Z"))
             .await;
         db.insert(row("-2m")).await;
+
         let told = |args: &[&str]| {
             let output = change(&db, 0, &[&["promote", &head], args].concat());
             item(&output)["message"].as_str().unwrap().to_owned()
@@ -134,6 +137,7 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
             |text: &str| text.contains(&blocker.to_string()) && text.contains("2099-01-01");
         assert!(names_the_blocker(&message), "{message}");
         screens.add_text("one blocker", message);
+
         let found = change(
             &db,
             0,
@@ -147,6 +151,7 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
             ],
         );
         assert!(names_the_blocker(&found.stdout), "{}", found.stdout);
+
         db.insert(row("-1m").parked()).await;
         let message = told(&[]);
         assert!(names_the_blocker(&message), "{message}");
@@ -165,6 +170,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
         let head = db.insert(row("-4m").parked()).await;
         db.insert(row("-3m")).await;
         db.insert(row("-2m").leased_by(Uuid::now_v7(), "5m")).await;
+
         let coalescing = db
             .insert(
                 row("-1m")
@@ -176,6 +182,7 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
         let message = |output| item(&output)["message"].as_str().unwrap().to_owned();
         let told = message(change(&db, 0, &["promote", &text(head), "--dry-run"]));
         screens.add_text(&format!("{era:?}: the head"), told);
+
         let told = message(change(&db, 0, &["promote", &text(coalescing), "--dry-run"]));
         screens.add_text(&format!("{era:?}: the coalescing row"), told);
     }
@@ -192,6 +199,7 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
             &["promote", &text(id), "--actor", "ada", "--ticket", "INC-7"],
         );
         assert_eq!(item(&output)["result"], "done");
+
         let kept: (i32, i32, String, String, bool) = sqlx::query_as(sqlx::AssertSqlSafe(format!(
             "SELECT recovery_status, operator_disposition, operator_actor, operator_notes,
                dead_lettered_by IS NULL
@@ -210,7 +218,9 @@ async fn a_promoted_row_is_kept_from_recovery_and_deploys(db: TestDatabase) {
             kept.3
         );
     }
+
     assert_eq!(worker.recover_due(10).await, []);
+
     db.execute("SELECT reset_dead_letters_for_generation('the next build')")
         .await;
     assert_eq!(worker.recover_due(10).await, []);
@@ -220,6 +230,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
     generation(&db).await;
     let id = db.insert(Row::outbox()).await;
     change(&db, 0, &["promote", &text(id), "--give-up"]);
+
     let kept: bool = db
         .scalar(&format!(
             "SELECT (recovery_status, operator_disposition) = (4, 3) FROM wh_dead_letters \
@@ -271,6 +282,7 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
 
 async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     generation(&db).await;
+
     // Make the column from which we infer the function's behaviour misleading.
     db.execute(match db.era() {
         Era::B => {
@@ -282,6 +294,7 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })
     .await;
+
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed(ERROR)).await;
         change(&db, 0, &["promote", &text(id)]);
@@ -290,12 +303,14 @@ async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDataba
             Some(ERROR),
             "{table:?}"
         );
+
         let same: bool = db
             .scalar(&format!(
                 "SELECT error_fingerprint = compute_dead_letter_fingerprint(error_text)
                  FROM wh_dead_letters WHERE source_id = '{id}'"
             ))
             .await;
+
         assert!(same);
     }
 }
@@ -307,11 +322,13 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
         let mut words = vec!["promote", &id];
         words.extend(args);
         change(&db, 0, &words);
+
         db.scalar::<i32>(&format!(
             "SELECT failure_reason FROM wh_dead_letters WHERE source_id = '{id}'"
         ))
         .await
     };
+
     for table in WorkTable::ALL {
         assert_eq!(
             reason(table.row().failed(ERROR).attempts(9).failures(9), &[]).await,
@@ -323,12 +340,14 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
             5,
             "{table:?}"
         );
+
         let lower = ["--max-attempts", "3"];
         assert_eq!(
             reason(table.row().failed(ERROR).attempts(3).failures(3), &lower).await,
             5,
             "{table:?}"
         );
+
         let given = ["--failure-reason", "ValidationError"];
         assert_eq!(
             reason(table.row().attempts(12).failures(12), &given).await,
@@ -336,8 +355,10 @@ async fn the_reason_is_that_of_the_row_unless_it_is_at_the_cap(db: TestDatabase)
             "{table:?}"
         );
     }
+
     // A projection row that never failed has no reason.
     assert_eq!(reason(Row::perspective_event(), &[]).await, 99);
+
     if db.era() >= Era::D {
         assert_eq!(
             reason(
@@ -361,6 +382,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     db.insert(DeadLetter::outbox().generation("0.9").at("0s"))
         .await;
     db.insert(DeadLetter::outbox().at("-1h")).await;
+
     let id = db.insert(Row::outbox()).await;
     let output = change(&db, 0, &["promote", &text(id)]);
     assert_eq!(generation_of(&db, id).await, GENERATION);
@@ -370,12 +392,14 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
             .unwrap()
             .contains(GENERATION)
     );
+
     let recorded = "SELECT parameters ->> 'generation' FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<String>(recorded).await, GENERATION);
 
     let id = db.insert(Row::outbox()).await;
     change(&db, 0, &["promote", &text(id), "--generation", "2.0+abc"]);
     assert_eq!(generation_of(&db, id).await, "2.0+abc");
+
     change(&db, 2, &["promote", &text(id), "--generation", " "]);
 }
 
@@ -391,6 +415,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
             "{output:?}"
         );
     }
+
     if db.era() >= Era::C {
         for version in ["0.4521.0", "0.4521.0", "0.4630.0"] {
             db.insert(live_instance().column("library_version", version))
@@ -399,9 +424,12 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
             let told = output.stderr.contains("--generation whizbang/0.4521.0");
             assert_eq!(told, version == "0.4521.0", "{}", output.stderr);
         }
+
         db.execute("DELETE FROM wh_service_instances").await;
     }
+
     assert_eq!(before, db.checksum_wh_tables().await);
+
     db.execute("UPDATE wh_schema_versions SET application_version = '3.1'")
         .await;
     for by_id in [true, false] {
@@ -434,6 +462,7 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
          END $$"
     ))
     .await;
+
     let output = change(
         &db,
         3,
@@ -444,11 +473,13 @@ async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: Te
         [json!(null), json!("not-moved"), json!("not-moved")]
     );
     assert!(output.stdout.contains("no such luck"), "{}", output.stdout);
+
     let left: Vec<Uuid> = sqlx::query_scalar("SELECT message_id FROM wh_outbox ORDER BY 1")
         .fetch_all(&mut db.connect().await)
         .await
         .unwrap();
     assert_eq!(left, [bad, raising]);
+
     let summary = output.json()["summary"].clone();
     assert_eq!(
         (&summary["done"], &summary["failed"], &summary["matched"]),
@@ -515,6 +546,7 @@ async fn a_shared_table_still_gives_the_services_own_generation() {
         "CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)",
     )
     .await;
+
     let own = text(db.insert(Row::live_instance()).await);
     db.insert(
         DeadLetter::outbox()
@@ -522,12 +554,14 @@ async fn a_shared_table_still_gives_the_services_own_generation() {
             .column("dead_lettered_by", own),
     )
     .await;
+
     db.insert(
         DeadLetter::outbox()
             .generation("foreign")
             .column("dead_lettered_by", text(Uuid::now_v7())),
     )
     .await;
+
     let id = db.insert(Row::outbox()).await;
     change(&db, 2, &["promote", &text(id)]);
     change(&db, 0, &["promote", &text(id), "--schema", "orders_svc"]);
@@ -543,6 +577,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
             (&preview["result"], &preview["dead_letter_id"]),
             (&json!("pending"), &json!(null))
         );
+
         let done = item(&change(&db, 0, &["promote", &id]));
         let letter = done["dead_letter_id"].as_str().unwrap();
         let said = format!(
@@ -571,6 +606,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
             told.contains(&format!("whizbang dlq hold {earlier} --reason '..'")),
             "{told}"
         );
+
         // Held or not, the message is in the work table again.
         let recovered = worker
             .recover_due(10)
@@ -587,6 +623,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
+
     let row = || Row::perspective_event().attempts(3);
     let good = db.insert(row().stream(stream).event(event)).await;
     let gone = db
@@ -603,6 +640,7 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
         }
     };
     add_warnings(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"]));
+
     let output = change(&db, 0, &["promote", gone, zero]);
     add_warnings(&output);
     change(&db, 0, &output.undo_command());

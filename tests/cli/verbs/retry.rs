@@ -31,6 +31,7 @@ async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
             .insert(table.row().failed("boom").attempts(3).scheduled_in("5m"))
             .await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
+
         let output = change(&db, 0, &["retry", &text(id)]);
         screens.add_text("message", &item(&output)["message"]);
         assert!(
@@ -59,6 +60,7 @@ async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
         let output = change(&db, 0, &["retry", &text(id)]);
         screens.add_text("warnings", &item(&output)["warnings"]);
     }
+
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
     assert_eq!(
         worker.claim(WorkTable::Perspective).await,
@@ -74,6 +76,7 @@ async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
         .insert(Row::outbox().stream(stream).at("-2m").parked())
         .await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
     let output = change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
     screens.add_text("warnings", &item(&output)["warnings"]);
     assert!(
@@ -101,17 +104,20 @@ async fn a_row_at_the_cap_is_refused_and_would_die(db: TestDatabase) {
         let id = db.insert(spent(table)).await;
         let output = change(&db, 6, &["retry", &text(id)]);
         assert_eq!(codes(&output), [json!("at-cap")], "{table:?}");
+
         let message = item(&output)["message"].as_str().unwrap().to_owned();
         assert!(
             message.contains("--keep-attempts") && message.contains("--reset-attempts"),
             "{message}"
         );
+
         change(&db, 0, &["retry", &text(id), "--keep-attempts"]);
         assert_eq!(
             worker.round(table, |_| Step::Done).await,
             Vec::<Uuid>::new(),
             "{table:?}"
         );
+
         let died: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'"
@@ -128,6 +134,7 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
         change(&db, 0, &["retry", &text(id), "--reset-attempts"]);
         assert_eq!(worker.round(table, |_| Step::Done).await, [id], "{table:?}");
     }
+
     change(
         &db,
         2,
@@ -148,14 +155,17 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
         ids.push(db.insert(table.row()).await);
         assert_eq!(vanishing.round(table, |_| Step::Kept).await.len(), 1);
     }
+
     let gone = vanishing.vanish().await;
     db.execute(&format!(
         "DELETE FROM wh_active_streams WHERE assigned_instance_id = '{gone}'"
     ))
     .await;
+
     let mut worker = Worker::start(&db).await;
     for (table, id) in WorkTable::ALL.into_iter().zip(ids) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
+
         let output = change(&db, 0, &["release", &text(id)]);
         let message = item(&output)["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&text(gone)), "{message}");
@@ -166,6 +176,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
                 .as_deref(),
             Some("2")
         );
+
         // The rank of the vanished one is free only when its registration is.
         assert_eq!(worker.claim(table).await, [id], "{table:?}");
     }
@@ -218,9 +229,12 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
             output.stdout
         );
     }
+
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
+
     let output = change(&db, 0, &["retry", &text(id)]);
     screens.add_text("message", &item(&output)["message"]);
+
     let copied: bool = db
         .scalar(
             "SELECT (s.stream_id, s.received_at, s.priority, s.is_event, s.partition_number)
@@ -240,12 +254,14 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
         .await;
     let output = change(&db, 0, &["retry", &text(inbox)]);
     screens.add_text("without a stream", &item(&output)["warnings"]);
+
     let nullable: bool = db
         .scalar(
             "SELECT coalesce(bool_or(NOT attnotnull), false) FROM pg_attribute
              WHERE attrelid = 'wh_perspective_events'::regclass AND attname = 'partition_number'",
         )
         .await;
+
     if nullable {
         let id = db
             .insert(Row::perspective_event().column("partition_number", json!(null)))

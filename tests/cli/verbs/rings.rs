@@ -45,6 +45,7 @@ impl Bells {
             let ring = ring.unwrap();
             rung.push((ring.channel().to_owned(), ring.payload().to_owned()));
         }
+
         rung.sort();
         rung.dedup();
         rung
@@ -70,18 +71,21 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let other = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
     let mut bells = Bells::of(&db, &[owner, other]).await;
+
     let verbs: [&[&str]; 4] = [
         &["retry"],
         &["unpark"],
         &["release"],
         &["promote", "--generation", "g"],
     ];
+
     for table in WorkTable::ALL {
         for verb in verbs {
             // Nothing ever waits for an inbox row.
             if verb[0] == "promote" && table == WorkTable::Inbox {
                 continue;
             }
+
             let stream = Uuid::now_v7();
             db.insert(Row::active_stream(stream, Some(owner))).await;
             let row = table.row().stream(stream);
@@ -97,14 +101,17 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
                 [],
                 "a dry run rings nobody: {verb:?} {table:?}"
             );
+
             let output = change(&db, 0, &[verb, &[&id]].concat());
             screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["message"]);
+
             // A new dead letter wakes whoever recovers them, by the service's own trigger.
             let mut heard = bells.heard().await;
             heard.retain(|(_, word)| word != "deadletter");
             assert_eq!(heard, [(channel(owner), word(table))], "{verb:?} {table:?}");
         }
     }
+
     // Without a stream or an owner, all instances are notified.
     let id = db
         .insert(
@@ -115,9 +122,11 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
         .await;
     let output = change(&db, 0, &["retry", &text(id)]);
     screens.add_text("no owner", &item(&output)["message"]);
+
     let mut both = [channel(owner), channel(other)].map(|channel| (channel, "outbox".to_owned()));
     both.sort();
     assert_eq!(bells.heard().await, both);
+
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'")
         .await;
@@ -141,6 +150,7 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
     let mut bells = Bells::of(&db, &[owner]).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
+
     // Imitate a service function that runs as part of the change.
     db.execute(&format!(
         "CREATE FUNCTION queue() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path
@@ -153,12 +163,14 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
         channel(owner)
     ))
     .await;
+
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(&db)
         .args(["migrate", "grants", "--role", &role])
         .run()
         .expect_status(0);
     db.execute(&grants.stdout).await;
+
     let retry = |words: &[&str]| {
         let id = text(id);
         let words = [&["retry", "--allow-unknown-schema", &id], words].concat();
@@ -169,6 +181,7 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     };
     retry(&["--dry-run"]);
     assert_eq!(bells.heard().await, []);
+
     retry(&[]);
     assert!(
         bells

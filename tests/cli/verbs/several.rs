@@ -25,9 +25,11 @@ async fn stream(db: &TestDatabase, head: impl Fn() -> Row, follower: fn() -> Row
     for at in ["-4m", "-3m"] {
         heads.push(text(db.insert(head().stream(stream).at(at)).await));
     }
+
     for at in ["-2m", "-1m"] {
         db.insert(follower().stream(stream).at(at)).await;
     }
+
     heads.try_into().unwrap()
 }
 
@@ -58,6 +60,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
             messages(&change(&db, 0, &[&promote[..], &["--dry-run"]].concat())).join("\n"),
         );
         screens.add_text("printed", messages(&change(&db, 0, &promote)).join("\n"));
+
         let recorded: Vec<String> = db
             .scalar(&format!(
                 "SELECT array_agg(message ORDER BY named) FROM whizbang_operator.items
@@ -78,6 +81,7 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
          WHERE message_id = '{second}'"
     ))
     .await;
+
     let output = change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
     assert_eq!(codes(&output), [json!(null), json!("leased")]);
     assert!(messages(&output)[0].contains(&second), "{output:?}");
@@ -112,6 +116,7 @@ async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
     ))
     .await;
     change(&db, 0, &["park", &first, &second]);
+
     let output = change(&db, 0, &["unpark", &first, &second]);
     screens.add_text("message", &item(&output)["message"]);
     screens.add_text("warnings of the second row", &warnings(&output)[1]);

@@ -35,8 +35,10 @@ async fn until_waiting(db: &TestDatabase, sessions: i64) {
         if waiting == sessions {
             return;
         }
+
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
+
     panic!("no {sessions} sessions wait for a lock");
 }
 
@@ -53,6 +55,7 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         held.execute(sqlx::AssertSqlSafe(lock.as_str()))
             .await
             .unwrap();
+
         let args = [
             "promote",
             &text(id),
@@ -71,6 +74,7 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
         outputs.sort_by_key(|output| output.status);
         assert_eq!((outputs[0].status, outputs[1].status), (0, 6), "{table:?}");
         assert_eq!(codes(&outputs[1]), [json!("gone")], "{table:?}");
+
         let letters: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'"
@@ -84,11 +88,13 @@ async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDataba
     let message = Uuid::now_v7();
     let letter = || WorkTable::Outbox.dead_letter().source(message);
     db.insert(letter().at("-2h")).await;
+
     let mut service = db.connect().await;
     service
         .execute("BEGIN; UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now()")
         .await
         .unwrap();
+
     let running = program(
         &db,
         &["dlq", "give-up", &text(message), "--lock-timeout", "60s"],
@@ -117,18 +123,21 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
         )))
         .await
         .unwrap();
+
     let output = change(&db, 6, &["park", &text(held), "--lock-timeout", "100ms"]);
     assert!(
         output.stderr.contains("--lock-timeout"),
         "{}",
         output.stderr
     );
+
     let output = change(
         &db,
         3,
         &["park", &text(held), &text(free), "--lock-timeout", "100ms"],
     );
     assert_eq!(codes(&output), [json!("locked"), json!(null)]);
+
     transaction.rollback().await.unwrap();
     assert_eq!(
         state(&db, WorkTable::Outbox, held, "scheduled_for").await,
@@ -140,9 +149,11 @@ async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
             .as_deref(),
         Some("infinity")
     );
+
     let failed: i64 = db
         .scalar("SELECT count(*) FROM whizbang_operator.operations WHERE state = 'failed'")
         .await;
+
     assert_eq!(failed, 1);
 }
 
@@ -155,6 +166,7 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
          FOR EACH ROW EXECUTE FUNCTION public.wait_there()",
     )
     .await;
+
     let id: Uuid = db
         .insert(Row::outbox().failed("boom").scheduled_in("5m"))
         .await;
@@ -166,9 +178,11 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
         until_waiting(&db, 1).await;
         running.signal(Signal::SIGKILL);
         assert_eq!(running.wait().status, -9);
+
         gate.execute("SELECT pg_advisory_unlock(4711)")
             .await
             .unwrap();
+
         for _ in 0..3_000 {
             let left: i64 = db
                 .scalar(
@@ -179,9 +193,12 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
             if left == 0 {
                 break;
             }
+
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
+
         assert_eq!(before, db.checksum_wh_tables().await, "{args:?}");
+
         let records: i64 = db
             .scalar(
                 "SELECT (SELECT count(*) FROM whizbang_operator.audit)
@@ -201,6 +218,7 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
         .execute("SELECT FROM wh_outbox FOR UPDATE")
         .await
         .unwrap();
+
     let output = change(
         &db,
         0,
@@ -208,6 +226,7 @@ async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
     );
     assert_eq!(output.json()["summary"]["pending"], 1);
     screens.add_text("stderr", &output.stderr);
+
     transaction.rollback().await.unwrap();
 }
 
@@ -219,10 +238,12 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
          FOR EACH ROW EXECUTE FUNCTION public.refuse()",
     )
     .await;
+
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let output = change(&db, 1, &["park", &text(id)]);
     assert!(output.stderr.contains("not today"), "{}", output.stderr);
+
     // A lost connection would have exit code 8, and the outcome would be unknown.
     assert!(
         !output.stderr.contains("whizbang audit show"),
@@ -230,6 +251,7 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
         output.stderr
     );
     assert_eq!(before, db.checksum_wh_tables().await);
+
     let states: Vec<String> = db
         .scalar("SELECT array_agg(state) FROM whizbang_operator.operations")
         .await;

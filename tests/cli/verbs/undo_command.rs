@@ -23,6 +23,7 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         if verb == ["unpark"] {
             change(&db, 0, &["park", &text(id), "--table", "outbox"]);
         }
+
         let before = state(&db, WorkTable::Outbox, id, "scheduled_for").await;
         let output = change(&db, 0, &[verb, &[&text(id), "--table", "outbox"]].concat());
         change(&db, 0, &output.undo_command());
@@ -32,6 +33,7 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
             "{verb:?}"
         );
     }
+
     let id = db.insert(Row::inbox()).await;
     let letter = db.insert(DeadLetter::outbox().source(id)).await;
     let given = [
@@ -73,6 +75,7 @@ async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: Test
             true,
         ),
     ];
+
     for (verb, row, scheduled_for, at_cap) in cases {
         let id = text(db.insert(row).await);
         let output = change(&db, 0, &[verb, &[&id]].concat());
@@ -128,8 +131,10 @@ async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase)
         ];
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);
         assert!(output.stdout.contains(&told), "{}", output.stdout);
+
         let output = change(&db, 0, &["retry", &id, "--database-url", &url]);
         assert!(output.stderr.contains(&told), "{}", output.stderr);
+
         change(&db, 0, &["park", &id]);
     }
 }

@@ -38,12 +38,14 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
             "status"
         };
         spoil(&db, table.name(), column, table.key(), odd).await;
+
         let verbs: [&[&str]; 4] = [
             &["park", "--accept-deletion"],
             &["unpark"],
             &["retry"],
             &["promote", "--generation", "g"],
         ];
+
         for verb in verbs {
             // Beside it in its own stream as well.
             let good = table.row().stream(stream).at("-8m");
@@ -62,6 +64,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
                 [json!("unreadable"), json!(null)],
                 "{table:?} {verb:?}"
             );
+
             let done = change(&db, 3, &words);
             assert_eq!(
                 codes(&done),
@@ -69,6 +72,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
                 "{table:?} {verb:?}"
             );
         }
+
         let left: i64 = db
             .scalar(&format!(
                 "SELECT count(*) FROM {} WHERE {} = '{odd}'",
@@ -76,6 +80,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
                 table.key()
             ))
             .await;
+
         assert_eq!(left, 1);
     }
 }
@@ -90,6 +95,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         &["replay", "--allow-out-of-order"],
         &["dlq", "give-up"],
     ];
+
     // It is the last message of its stream, so it holds back none of the others.
     let source = Uuid::from_u128(0x0fff_ffff_ffff_7000_8000_0000_0000_0000);
     let stream = Uuid::now_v7();
@@ -104,11 +110,13 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         odd,
     )
     .await;
+
     for verb in verbs {
         let status = if verb == ["dlq", "unhold"] { 2 } else { 0 };
         let good = db
             .insert(DeadLetter::outbox().stream(stream).status(status))
             .await;
+
         for named in [odd, source] {
             let named = [text(named), text(good)];
             let words = [verb, &[&named[0], &named[1], "--dry-run"]].concat();
@@ -118,20 +126,25 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
                 "{verb:?}"
             );
         }
+
         let done = change(&db, 3, &[verb, &[&text(odd), &text(good)]].concat());
         assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{verb:?}");
+
         let item = item(&done);
         assert_eq!(
             (&item["dead_letter_id"], &item["message_id"]),
             (&json!(odd), &json!(source))
         );
+
         db.execute(&format!(
             "DELETE FROM wh_dead_letters WHERE dead_letter_id = '{good}'"
         ))
         .await;
     }
+
     let note = change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
     assert_eq!(codes(&note), [json!("unreadable")]);
+
     let unchanged: i64 = db
         .scalar(
             "SELECT count(*) FROM wh_dead_letters \
@@ -139,10 +152,12 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         )
         .await;
     assert_eq!(unchanged, 1);
+
     let park = Whizbang::new(&db)
         .args(["park", &text(odd), "--reason", "r", "--yes"])
         .run()
         .expect_status(6);
+
     screens.add(&park);
 }
 
@@ -151,6 +166,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     for _ in 0..5 {
         letters.push(db.insert(DeadLetter::inbox()).await);
     }
+
     spoil(
         &db,
         "wh_dead_letters",
@@ -159,6 +175,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
         letters[2],
     )
     .await;
+
     let words = ["dlq", "hold", "--table", "inbox", "--all", "--chunk", "2"];
     let summary = change(&db, 3, &words).json()["summary"].clone();
     assert_eq!(
@@ -166,6 +183,7 @@ async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
         (&json!(4), &json!(1)),
         "{summary}"
     );
+
     let code: String = db
         .scalar("SELECT code FROM whizbang_operator.items WHERE result = 'skipped'")
         .await;
@@ -180,6 +198,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
     let readable = db
         .insert(DeadLetter::outbox().source(source).at("-1h").status(2))
         .await;
+
     spoil(
         &db,
         "wh_dead_letters",
@@ -188,6 +207,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
         odd,
     )
     .await;
+
     for verb in [
         &["replay"][..],
         &["dlq", "unhold"],
@@ -200,6 +220,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
             "{refused}"
         );
     }
+
     let held = item(&change(&db, 0, &["dlq", "give-up", &text(readable)]));
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
@@ -221,6 +242,7 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
                 change(&db, 0, words);
             }
         }
+
         for table in [WorkTable::Outbox, WorkTable::Inbox] {
             let letter = table
                 .dead_letter()
@@ -229,6 +251,7 @@ async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
             let letter = text(db.insert(letter.column("next_recovery_at", at)).await);
             change(&db, 0, &["dlq", "hold", &letter]);
             change(&db, 0, &["dlq", "unhold", &letter]);
+
             change(&db, 0, &["replay", &letter, "--allow-out-of-order"]);
         }
     }

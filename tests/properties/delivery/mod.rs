@@ -33,6 +33,7 @@ async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
         }
         requeued += model.finish().await;
     }
+
     assert!(
         requeued > 0,
         "no scenario requeued a message, so nothing was tested"

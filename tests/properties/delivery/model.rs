@@ -70,6 +70,7 @@ impl<'a> Model<'a> {
                 is_sequenced: scenario.is_sequenced,
                 ..Message::new(kind, stream, number)
             };
+
             match (table, arrival.import) {
                 (WorkTable::Outbox, _) => message.send(db).await,
                 (WorkTable::Inbox, Some(how)) if db.era() >= Era::C => {
@@ -87,11 +88,13 @@ impl<'a> Model<'a> {
                     .await;
                 }
             }
+
             log.push(format!(
                 "message {} is {}: {arrival:?}",
                 number - 1,
                 message.id
             ));
+
             messages.push(Tracked {
                 message,
                 has_place: false,
@@ -131,9 +134,11 @@ impl<'a> Model<'a> {
             fatal: [false; MESSAGES],
             others_succeed: true,
         };
+
         if self.worker.is_none() {
             self.take(&Step::Restart).await;
         }
+
         for _ in 0..MESSAGES {
             self.take(&Step::TimePasses).await;
             self.take(&work).await;
@@ -145,6 +150,7 @@ impl<'a> Model<'a> {
         for table in tables.split_whitespace() {
             self.db.execute(&format!("DELETE FROM {table}")).await;
         }
+
         self.requeued
     }
 
@@ -161,6 +167,7 @@ impl<'a> Model<'a> {
                 } else {
                     &[]
                 };
+
                 self.change(
                     &[
                         &["promote", &id(message), "--generation", "g1", "--steal"],
@@ -210,6 +217,7 @@ impl<'a> Model<'a> {
             self.operations
                 .extend(summary["operation_id"].as_str().map(str::to_owned));
         }
+
         report
     }
 
@@ -219,6 +227,7 @@ impl<'a> Model<'a> {
             "--again".to_owned(),
             "--supersede-older".to_owned(),
         ];
+
         match selection {
             Selection::Ids(chosen) if chosen.contains(&true) => {
                 // Newest first, as `dlq list` prints them.
@@ -235,6 +244,7 @@ impl<'a> Model<'a> {
                 words.extend(["--all".to_owned(), format!("--chunk={chunk}")])
             }
         }
+
         words.extend(
             allow
                 .out_of_order
@@ -257,6 +267,7 @@ impl<'a> Model<'a> {
         let Some(operation) = report["summary"]["operation_id"].as_str() else {
             return;
         };
+
         let handed_over = format!(
             "SELECT ARRAY(SELECT message_id FROM whizbang_operator.items \
              WHERE operation_id = '{operation}' AND code = 'handed-over')"
@@ -273,6 +284,7 @@ impl<'a> Model<'a> {
         let Some(operation) = self.operations.iter().rev().nth(back).cloned() else {
             return;
         };
+
         let queued_before = self.queued().await;
         self.change(&["undo", &operation]);
 
@@ -280,6 +292,7 @@ impl<'a> Model<'a> {
         for tracked in &mut self.messages {
             tracked.is_handed_over = false;
         }
+
         for index in self.queued().await.difference(&queued_before).copied() {
             let is_as_sent = self.table == WorkTable::Perspective || self.is_as_sent(index).await;
             if is_as_sent {
@@ -342,6 +355,7 @@ impl<'a> Model<'a> {
                     &format!("message {index} was requeued after {later} had run"),
                 );
             }
+
             // Before era E, nothing in the inbox waits for anything else.
             self.messages[index].must_go_first =
                 self.table != WorkTable::Inbox || self.db.era() >= Era::E;
@@ -361,6 +375,7 @@ impl<'a> Model<'a> {
                 );
             }
         }
+
         self.messages[index].has_place = true;
         self.messages[index].must_go_first = false;
     }
@@ -386,6 +401,7 @@ impl<'a> Model<'a> {
         } else {
             worker.claim(self.table).await
         };
+
         let order = self.queue().await;
         claimed.sort_by_key(|id| order.iter().position(|queued| queued == id));
 
@@ -405,6 +421,7 @@ impl<'a> Model<'a> {
                     .await;
             }
         }
+
         self.worker = Some(worker);
     }
 
@@ -416,9 +433,11 @@ impl<'a> Model<'a> {
             );
             self.db.execute(&advance).await;
         }
+
         if self.table != WorkTable::Inbox {
             self.take_place(id);
         }
+
         self.expect(
             places(self.db, id).await == 0,
             "a message that succeeded can run again",
@@ -430,6 +449,7 @@ impl<'a> Model<'a> {
         let Some(worker) = &mut self.worker else {
             return;
         };
+
         worker.recover_due(10).await;
 
         for index in self.queued().await.difference(&queued_before).copied() {
@@ -450,6 +470,7 @@ impl<'a> Model<'a> {
                  scheduled_for = CASE WHEN scheduled_for = 'infinity' THEN scheduled_for END"
             ))
             .await;
+
         if self.table == WorkTable::Inbox {
             let finished = format!("SELECT message_id FROM {state} WHERE processed_at IS NOT NULL");
             self.db
@@ -484,6 +505,7 @@ impl<'a> Model<'a> {
             WorkTable::Perspective => ("wh_perspective_events", "event_id"),
         };
         let key = self.table.key();
+
         self.db
             .scalar(&format!(
                 "SELECT ARRAY(SELECT {key} FROM {table} WHERE processed_at IS NULL \
@@ -514,6 +536,7 @@ impl<'a> Model<'a> {
                WHERE source_id = '{}' ORDER BY dead_lettered_at DESC LIMIT 1), false)",
             self.messages[index].message.id
         );
+
         !self.is_queued(index).await && self.db.scalar(&is_open).await
     }
 
@@ -529,6 +552,7 @@ impl<'a> Model<'a> {
             "SELECT EXISTS (SELECT FROM wh_event_store WHERE event_type = '{}')",
             message.kind.type_name()
         );
+
         message.is_event() && !is_damaged && self.db.scalar(&has_sibling).await
     }
 

@@ -83,6 +83,7 @@ pub fn scenario() -> impl Strategy<Value = Scenario> {
         WorkTable::Inbox,
         WorkTable::Perspective,
     ]);
+
     let messages = prop::collection::vec(arrival(), MESSAGES);
     let steps = (
         prop::collection::vec(failure(), 2),
@@ -109,6 +110,7 @@ fn arrival() -> impl Strategy<Value = Arrival> {
         has_session,
         has_envelope_type,
     });
+
     (kind, prop::option::weighted(0.3, import)).prop_map(|(kind, import)| Arrival { kind, import })
 }
 
@@ -120,6 +122,7 @@ fn failure() -> impl Strategy<Value = Step> {
             with_followers,
         }
     });
+
     let work = any::<([bool; MESSAGES], bool)>().prop_map(|(fatal, others_succeed)| Step::Work {
         fatal,
         others_succeed,
@@ -132,6 +135,7 @@ fn step() -> impl Strategy<Value = Step> {
         any::<[bool; MESSAGES]>().prop_map(Selection::Ids),
         select(vec![1, 500]).prop_map(|chunk| Selection::Filter { chunk }),
     ];
+
     let allow =
         (prop::bool::weighted(0.2), prop::bool::weighted(0.2)).prop_map(|(out_of_order, lossy)| {
             Overrides {

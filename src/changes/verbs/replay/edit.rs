@@ -61,21 +61,25 @@ impl Verb for Editing {
                         .to_owned(),
                 );
             }
+
             if known.facts.details.event.is_some() {
                 item.warnings
                     .push("its event in the event store keeps the old body".to_owned());
             }
+
             let places = self.changed.len();
             let places = if places == 1 {
                 "1 place".to_owned()
             } else {
                 format!("{places} places")
             };
+
             item.effect = format!(
                 "given up; a copy (new id, body edited in {places}) {}",
                 item.effect
             );
         }
+
         Ok(planned)
     }
 
@@ -115,6 +119,7 @@ impl Editing {
         else {
             return Ok(moved(item));
         };
+
         let choice = &known.facts.choice;
         let letter = &choice.chosen.letter;
         let image = (
@@ -123,6 +128,7 @@ impl Editing {
             table_name(&letter.source_table),
         );
         images::of_dead_letters(tx, &[image]).await?;
+
         match edits::send(
             tx,
             table,
@@ -135,6 +141,7 @@ impl Editing {
             EditOutcome::Done => {}
             EditOutcome::Moved => return Ok(moved(item)),
         }
+
         let entry = Entry {
             actor: &self.actor,
             text: &self.note,
@@ -148,6 +155,7 @@ impl Editing {
                 "could not mark the edited message's dead letter as given up",
             ));
         };
+
         let operation = tx.operation_id();
         compared::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())]).await?;
         let others: Vec<Uuid> = choice
@@ -165,6 +173,7 @@ impl Editing {
         after["left"] = left.state.clone();
         after["changed"] = json!(self.changed);
         after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
+
         let message = format!(
             "message {}: {}; {}",
             self.edit.message_id,

@@ -78,6 +78,7 @@ impl StreamOrder {
                 before.and_then(|before| before.created_at),
             ))
         };
+
         let received = unstored.filter(|letter| letter.queue.table == WorkTable::Inbox);
         let later_events =
             replay_order::later_events(tx, received.filter_map(with_arrival).collect()).await?;
@@ -182,6 +183,7 @@ fn types_to_sample(
             && known.before.is_none()
             && known.event.is_none()
     };
+
     let needs_kind = |letter: &&StreamLetter| {
         letter.queue.table == WorkTable::Inbox && letter.is_event.is_none()
     };
@@ -194,6 +196,7 @@ fn types_to_sample(
         .iter()
         .filter(needs_kind)
         .map(|letter| &letter.message_type);
+
     own.chain(others).cloned().collect()
 }
 

@@ -42,6 +42,7 @@ impl Outlook {
                 flags: Some(Vec::new()),
             };
         }
+
         let why: Vec<&str> = decisive
             .iter()
             .map(|objection| objection.message.as_str())
@@ -49,6 +50,7 @@ impl Outlook {
         let flags: Option<BTreeSet<&str>> =
             decisive.iter().map(|objection| objection.flag).collect();
         let flags = flags.map(Vec::from_iter);
+
         Self {
             replayable: false,
             why: why.join("; "),
@@ -91,6 +93,7 @@ pub async fn outlooks(
     for (service, letter) in letters {
         services.entry(service).or_default().push(*letter);
     }
+
     let mut outlooks = BTreeMap::new();
     for (service, letters) in services {
         let judge = async |tx: &mut ReadTx<'_>| {
@@ -99,6 +102,7 @@ pub async fn outlooks(
                 .plan(tx, &letters)
                 .await
         };
+
         match store.read_of(service, judge).await {
             Ok(planned) => {
                 outlooks.extend(planned.iter().map(|item| (item.named, Outlook::of(item))));
@@ -107,6 +111,7 @@ pub async fn outlooks(
             Err(error) => return Err(error),
         }
     }
+
     Ok(outlooks)
 }
 

@@ -71,6 +71,7 @@ pub(super) async fn locate(
         if let Some(odd) = unreadable(&found.unreadable, named) {
             return disposition::unreadable(named, odd);
         }
+
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
         Planned {
             named,
@@ -81,6 +82,7 @@ pub(super) async fn locate(
             facts: choice,
         }
     };
+
     Ok(choices.into_iter().map(locate).collect())
 }
 
@@ -107,12 +109,14 @@ pub async fn plan(
     let chosen: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
     let chosen: Vec<Uuid> = chosen.into_iter().collect();
     let unknown = UnknownIds::read(tx, &choices, options).await?;
+
     if chosen.is_empty() && found.unreadable.is_empty() {
         return Ok(choices
             .into_iter()
             .map(|(id, _)| unknown.planned(id))
             .collect());
     }
+
     let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
     let order = StreamOrder::read_with(tx, &found, &details).await?;
     let deaths = replay_facts::deaths(tx, &found, &chosen).await?;
@@ -142,6 +146,7 @@ pub async fn plan(
         deaths,
         evidence,
     };
+
     let mut first: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
     let mut planned = Vec::with_capacity(choices.len());
     for (named, choice) in choices {
@@ -149,20 +154,24 @@ pub async fn plan(
             planned.push(disposition::unreadable(named, odd));
             continue;
         }
+
         let Some(choice) = choice else {
             planned.push(unknown.planned(named));
             continue;
         };
+
         if !choice.ambiguous.is_empty() {
             planned.push(ambiguous(named, &choice.ambiguous));
             continue;
         }
+
         let letter = &choice.chosen.letter;
         if let Some(why) = odd.get(&letter.dead_letter_id) {
             let target = target(letter);
             planned.push(Planned::unreadable(named, target, why));
             continue;
         }
+
         // An outdated dead letter is refused anyway, and must not take the turn of the newer one.
         let work = (replay_table(letter), letter.source_id);
         let twice = if choice.newer.is_some() {
@@ -181,6 +190,7 @@ pub async fn plan(
         sagas.into_iter().for_each(|sagas| sagas.add_to(&mut item));
         planned.push(item);
     }
+
     planner.check_earlier_letters(&mut planned);
     planner.place(&mut planned);
     let campaigns = campaigns::of_dead_letters(tx, &chosen, false).await?;
@@ -193,6 +203,7 @@ pub async fn plan(
         item.warnings
             .extend(campaign.and_then(|(cohort, probe)| cohort.warning(*probe)));
     }
+
     Ok(planned)
 }
 
@@ -214,6 +225,7 @@ fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> Planned<Item> {
         "the message has open dead letters from several tables; use --table or specify one of: \
          {candidates}"
     );
+
     Planned::ambiguous(named, message)
 }
 
@@ -253,6 +265,7 @@ impl Planner<'_> {
             )
             .hint("try again"));
         };
+
         let table = replay_table(letter);
         let target = target(letter);
         let mut facts = Facts {
@@ -358,6 +371,7 @@ impl Planner<'_> {
                     || objection.lapses_with.is_some()
                     || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
+
             if let (true, Some(known)) = (goes_in, &item.facts)
                 && known.facts.table == Some(WorkTable::Outbox)
                 && let Some(stream) = known.facts.stream_id
@@ -368,6 +382,7 @@ impl Planner<'_> {
                     .push((known.facts.choice.chosen.letter.source_id, index));
             }
         }
+
         for mut members in streams.into_values() {
             members.sort_unstable();
             let indexes: Vec<usize> = members.into_iter().map(|(_, index)| index).collect();
@@ -377,6 +392,7 @@ impl Planner<'_> {
                 .map(|item| self.unplaced(item))
                 .collect();
             let places = place(&unplaced, self.now, self.options.at_tail);
+
             for (index, (place, position)) in indexes.into_iter().zip(places) {
                 if let Some(item) = &mut planned[index].facts {
                     item.facts.place = place;
@@ -384,6 +400,7 @@ impl Planner<'_> {
                 }
             }
         }
+
         for item in planned {
             if let Some(known) = &item.facts {
                 let later = self
@@ -392,10 +409,12 @@ impl Planner<'_> {
                 if later.waits {
                     item.objections.extend(overtaken(known.facts.place));
                 }
+
                 if let Some(events) = later.events {
                     item.objections
                         .extend(overtaken_in_inbox(events, known.facts.handed_over));
                 }
+
                 if item
                     .objections
                     .iter()
@@ -409,6 +428,7 @@ impl Planner<'_> {
                     });
                     item.warnings.extend(ran.map(|found| found.message.clone()));
                 }
+
                 item.effect = known.effect();
             }
         }
@@ -425,6 +445,7 @@ impl Planner<'_> {
         let saved = if may_be_misplaced { None } else { former };
         let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
+
         Unplaced {
             message_id: letter.source_id,
             saved,
@@ -459,6 +480,7 @@ impl Item {
             }
             None => return String::new(),
         };
+
         let given_up = facts.choice.others.len();
         if given_up > 0 && unrecovered(&facts.choice.chosen.letter) {
             let what = if given_up == 1 {
@@ -468,10 +490,12 @@ impl Item {
             };
             effect.push_str(&format!("; {given_up} other {what} given up"));
         }
+
         let lost: Vec<&str> = self.restoration.truly_lost().collect();
         if !lost.is_empty() {
             effect.push_str(&format!("; lost: {}", lost.join(", ")));
         }
+
         effect
     }
 
@@ -485,6 +509,7 @@ impl Item {
             .iter()
             .map(|other| other.letter.dead_letter_id);
         let superseded: Vec<&Value> = others.filter_map(|id| superseded.get(&id)).collect();
+
         json!({
             "handed_over": facts.handed_over,
             "status": RecoveryStatus::RECOVERED.to_string(),
@@ -514,13 +539,16 @@ impl Item {
                 "flags" => json!(self.facts.habits.flags),
                 _ => continue,
             };
+
             columns.insert(name.to_owned(), value);
         }
+
         // A row image cannot distinguish a scope of JSON null from SQL NULL.
         let details = &self.facts.details;
         if details.before.is_none() && details.event.is_some_and(|event| event.scope_is_json_null) {
             columns.insert("json_nulls".to_owned(), json!(["scope"]));
         }
+
         Value::Object(columns)
     }
 }

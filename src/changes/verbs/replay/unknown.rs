@@ -31,6 +31,7 @@ impl UnknownIds {
             .filter(|(_, choice)| choice.is_none())
             .map(|(id, _)| *id)
             .collect();
+
         Ok(Self {
             table: options.table,
             others: other_ids::find(tx, &ids).await?,
@@ -54,6 +55,7 @@ impl UnknownIds {
             }
             (None, None) => nowhere(named),
         };
+
         Planned::unknown(named, message)
     }
 }

@@ -56,6 +56,7 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         .into_iter()
         .flatten()
         .filter_map(Value::as_str);
+
     for name in planned {
         if !sagas.iter().any(|saga| saga.name == name) {
             let message = format!(
@@ -66,6 +67,7 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
             )));
         }
     }
+
     Replaying::new(options, settings)
 }
 
@@ -78,6 +80,7 @@ impl Replaying {
             .filter(|saga| saga.messages.is_some())
             .cloned()
             .collect();
+
         Ok(Self {
             options,
             sagas,
@@ -152,6 +155,7 @@ impl Verb for Replaying {
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
         let wait = exact(longest_wait(count as u64));
+
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(format!(
                 "unless the service is busy, it will requeue the message within {wait}, behind any \
@@ -181,6 +185,7 @@ impl Verb for Replaying {
                 ),
             )
         };
+
         Ok(items().map(subject).collect())
     }
 
@@ -219,6 +224,7 @@ impl Verb for Replaying {
             // their owners first.
             return replay::lock(tx, ids).await.map(Locks::without_lookup);
         }
+
         let found = locate(tx, ids, &self.options).await?;
         let choices = || found.iter().filter_map(|item| item.facts.as_ref());
         let letters: BTreeSet<Uuid> = choices().flat_map(touched).collect();
@@ -230,6 +236,7 @@ impl Verb for Replaying {
             .filter_map(|choice| choice.chosen.letter.stream())
             .collect();
         replay::lock_streams(tx, &streams).await?;
+
         Ok(Locks::new(locked, found))
     }
 
@@ -241,22 +248,26 @@ impl Verb for Replaying {
         let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
         let mut related = RelatedRows::default();
         let by_service = tx.capabilities().recovery().follows_message;
+
         // Recording each item in one statement is faster, but leaves no way to add the side effects
         // of unknown triggers.
         let records_at_once = !by_service && tx.capabilities().unknown.is_empty();
         if !records_at_once {
             disposition::record_before(tx, items).await?;
         }
+
         for table in WorkTable::ALL {
             let members = items.iter().filter_map(|(_, item)| item.facts.as_ref());
             let mut members: Vec<&Item> = members
                 .filter(|item| item.facts.table == Some(table))
                 .collect();
+
             // Messages that go to the end of a stream are placed in insertion order.
             members.sort_by_key(|item| (item.facts.stream_id, item.facts.place.at()));
             if members.is_empty() {
                 continue;
             }
+
             let (handed_over, members): (Vec<&Item>, Vec<&Item>) =
                 members.into_iter().partition(|item| item.facts.handed_over);
             if !handed_over.is_empty() {
@@ -267,6 +278,7 @@ impl Verb for Replaying {
                 recovery::hand_over(tx, &letters).await?;
                 self.follow_up(tx, table, &handed_over, &mut related)
                     .await?;
+
                 let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);
                 notified.extend(
                     handed_over
@@ -274,9 +286,11 @@ impl Verb for Replaying {
                         .map(|item| ((table, message(item)), everyone)),
                 );
             }
+
             if members.is_empty() {
                 continue;
             }
+
             let replays: Vec<Replayed> = members.iter().map(|item| replayed(item)).collect();
             let went_in = if by_service {
                 self.recover(tx, table, &replays).await?;
@@ -284,15 +298,18 @@ impl Verb for Replaying {
             } else {
                 replay::put_back(tx, table, &replays, self.options.restore_priority).await?
             };
+
             let members: Vec<&Item> = members
                 .into_iter()
                 .filter(|item| went_in.contains(&message(item)))
                 .collect();
+
             if !members.is_empty() {
                 let owners = self.follow_up(tx, table, &members, &mut related).await?;
                 notified.extend(went_in.into_iter().map(|id| ((table, id), owners)));
             }
         }
+
         let mut outcomes = Vec::with_capacity(items.len());
         let mut replayed = Vec::with_capacity(items.len());
         for (ordinal, item) in items {
@@ -303,6 +320,7 @@ impl Verb for Replaying {
                     .table
                     .zip(Some(known.facts.choice.chosen.letter.source_id))
             });
+
             outcomes.push(match (known, key.and_then(|key| notified.get(&key))) {
                 (Some(known), Some(notified)) => {
                     replayed.push((*ordinal, known, outcomes.len()));
@@ -315,6 +333,7 @@ impl Verb for Replaying {
                 _ => moved(item),
             });
         }
+
         if by_service {
             let letters: Vec<Uuid> = replayed.iter().map(|(_, known, _)| letter(known)).collect();
             let mut left = recovery::left(tx, &letters).await?;
@@ -326,17 +345,21 @@ impl Verb for Replaying {
                     RecoveryStatus::RECOVERING
                 };
                 outcomes[index].code = handed_over.then(|| HANDED_OVER.to_owned());
+
                 let after = &mut outcomes[index].after;
                 *after = related.after(known);
                 after["status"] = json!(status.to_string());
                 after["left"] = json!(left.remove(&letter(known)));
             }
+
             return Ok(outcomes);
         }
+
         for portion in replayed.chunks(PORTION) {
             for &(_, known, index) in portion {
                 outcomes[index].after = related.after(known);
             }
+
             let of = |&(ordinal, known, index): &(i32, &Item, usize)| {
                 (
                     ordinal,
@@ -348,6 +371,7 @@ impl Verb for Replaying {
             if records_at_once {
                 operations::record_done(tx, &done).await?;
             }
+
             let letters: Vec<Uuid> = done.iter().map(|(_, letter, _)| *letter).collect();
             replay::settle(tx, &letters).await?;
             if records_at_once && tx.chunk().is_some() {
@@ -357,6 +381,7 @@ impl Verb for Replaying {
                     .for_each(|&(.., index)| outcomes[index].after = Value::Null);
             }
         }
+
         Ok(outcomes)
     }
 }
@@ -417,6 +442,7 @@ impl Replaying {
                 .observed
                 .extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
         }
+
         let mut given_up = Vec::new();
         let mut replayed = Vec::new();
         for choice in members.iter().map(|item| &item.facts.choice) {
@@ -425,6 +451,7 @@ impl Replaying {
                 replayed.push(choice.chosen.letter.dead_letter_id);
             }
         }
+
         related
             .superseded
             .extend(replay::supersede(tx, &given_up, &replayed).await?);

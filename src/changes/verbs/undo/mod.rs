@@ -52,6 +52,7 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
             command!("undo {id}")
         )));
     }
+
     let action = found.action().ok_or_else(|| {
         Error::new(
             ExitStatus::Schema,
@@ -59,6 +60,7 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
         )
         .hint("use the version that made the change")
     })?;
+
     let method =
         UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
     Ok((method, action))
@@ -83,6 +85,7 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
     let options = options.ok_or_else(|| {
         Error::schema("this version of whizbang can't tell what the plan should undo")
     })?;
+
     Ok(Undoing::new(Options {
         reset_attempts: was_given(parameters, cap::RESET),
         max_attempts: max_attempts.unwrap_or(options.max_attempts),
@@ -188,6 +191,7 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             format!("{} shows what was decided", command!("audit show {id}")),
         ),
     };
+
     let name = action.name();
     Error::new(
         ExitStatus::Conflict,

@@ -59,6 +59,7 @@ pub async fn find(
             named.entry(id).or_default().push(done);
         }
     }
+
     // A message can be in two tables, and then has two items. Each repetition of its id takes the
     // next one.
     let mut chosen = Vec::with_capacity(ids.len());
@@ -73,12 +74,14 @@ pub async fn find(
             }
         }));
     }
+
     let mut questions = Drift::questions(tx, chosen.iter().flatten(), options);
     questions.push(retained::ask_pruned(tx, options.operation));
     let streams = withdrawn_from(chosen.iter().flatten(), options.action);
     if !streams.is_empty() {
         questions.push(undo::ask_requeued_since(options.operation, &streams));
     }
+
     tx.foresee(questions).await;
 
     let requeued_since = undo::requeued_since(tx, options.operation, &streams).await?;
@@ -93,6 +96,7 @@ pub async fn find(
         let Some(table) = done.work_table else {
             return unknown();
         };
+
         let later = done
             .stream_id
             .and_then(|stream| requeued_since.get(&stream));
@@ -104,14 +108,17 @@ pub async fn find(
                 command!("undo {later}")
             ));
         }
+
         if let Some(pruned) =
             pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
         {
             let message = format!("its saved row was {pruned}");
             item.objections = vec![Objection::new("pruned", message)];
         }
+
         item
     });
+
     Ok(planned.collect())
 }
 
@@ -135,6 +142,7 @@ pub async fn plan(
     let done = undo::ask_done(options.operation, ids, options.method.by_message());
     tx.foresee(vec![done, service_settings::ask_inbox_retention(tx)])
         .await;
+
     let mut planned = find(tx, ids, options).await?;
     let retention = service_settings::stuck_inbox_retention(tx).await?;
     let young = tx.now().saturating_sub(retention / 2);
@@ -146,6 +154,7 @@ pub async fn plan(
         {
             continue;
         }
+
         if let Some((row, table)) = item
             .facts
             .as_ref()
@@ -157,6 +166,7 @@ pub async fn plan(
                         .filter(|_| !options.reset_attempts),
                 );
             }
+
             if options.method == UndoMethod::PutBack {
                 // Renew the time of an old row, as a replay does, or the service would delete it at
                 // once (facts §6.11).
@@ -165,6 +175,7 @@ pub async fn plan(
                 if let Some(facts) = &mut item.facts {
                     facts.placed_at = Some(placed_at);
                 }
+
                 warn_of_fate(
                     item,
                     WorkRow {
@@ -180,10 +191,12 @@ pub async fn plan(
             }
         }
     }
+
     check_rerun(tx, &mut planned, options).await?;
     if options.method.takes_out() {
         warn_of_what_stays(tx, &mut planned, options.operation).await?;
     }
+
     Ok(planned)
 }
 
@@ -215,12 +228,14 @@ async fn check_rerun(
     };
     let letters: Vec<Option<Uuid>> = planned.iter().map(letter).collect();
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
+
     if !ids.is_empty() {
         let mut questions = dead_letters::ask_history(tx, &ids);
         questions.extend(dead_letters::ask_state(&ids));
         questions.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
         tx.foresee(questions).await;
     }
+
     // Other undos only hand a dead letter back to the service, in the state in which the service
     // had it.
     let requeue =
@@ -235,9 +250,11 @@ async fn check_rerun(
             .then_some((item.table, item.done.row_id))
     };
     rerun::check_work_rows(tx, planned, unparked).await?;
+
     if options.method.takes_out() {
         rerun::refuse_purged(tx, planned).await?;
     }
+
     Ok(())
 }
 
@@ -258,6 +275,7 @@ async fn warn_of_what_stays(
     let projections = of(WorkTable::Perspective);
     let added = undo::events_added(tx, operation, &outbox).await?;
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
+
     for item in planned {
         if item
             .facts
@@ -267,6 +285,7 @@ async fn warn_of_what_stays(
             item.warnings
                 .push("the projection will still rewind to this event".to_owned());
         }
+
         if item
             .facts
             .as_ref()
@@ -279,6 +298,7 @@ async fn warn_of_what_stays(
             );
         }
     }
+
     Ok(())
 }
 
@@ -300,6 +320,7 @@ impl Drift {
             .filter(|_| options.method.has_row())
             .map(Some);
         let letters = (options.method != UndoMethod::Row).then_some(None);
+
         let ask = |table: Option<WorkTable>| {
             let of_table = items
                 .clone()
@@ -307,6 +328,7 @@ impl Drift {
             let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
             (!ordinals.is_empty()).then(|| compared::ask(tx, table, options.operation, &ordinals))
         };
+
         rows.chain(letters).filter_map(ask).collect()
     }
 
@@ -319,6 +341,7 @@ impl Drift {
             rows: BTreeMap::new(),
             letters: BTreeMap::new(),
         };
+
         if options.method.has_row() {
             for table in WorkTable::ALL {
                 let of_table = items.clone().filter(|done| done.work_table == Some(table));
@@ -328,11 +351,13 @@ impl Drift {
                     .extend(compared::rows(tx, table, options.operation, &ordinals).await?);
             }
         }
+
         if options.method != UndoMethod::Row {
             tx.capabilities().require_dead_letters()?;
             let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
             drift.letters = compared::dead_letters(tx, options.operation, &ordinals).await?;
         }
+
         Ok(drift)
     }
 
@@ -354,6 +379,7 @@ impl Drift {
         } else {
             moved_on(&done, table, row, letter, options)
         };
+
         Planned {
             named,
             target: Some(Target {
@@ -398,6 +424,7 @@ fn moved_on(
             )
         })
     };
+
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
             "not-recorded",
@@ -405,6 +432,7 @@ fn moved_on(
              letter's resulting state",
         ));
     }
+
     if done.handed_over {
         let as_left = letter.is_some_and(|letter| letter.here && letter.columns.is_empty());
         return if as_left {
@@ -413,6 +441,7 @@ fn moved_on(
             moved("the service has picked it up since then".to_owned())
         };
     }
+
     let table = table.name();
     match (options.method, row) {
         (UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend, Some(row)) if !row.here => {
@@ -428,6 +457,7 @@ fn moved_on(
         }
         _ => {}
     }
+
     match (options.method, letter) {
         (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter))
             if !letter.here =>
@@ -490,6 +520,7 @@ fn warn_of_fate(
         .as_ref()
         .and_then(|item| item.done.scheduled_after);
     let due = row.scheduled_for;
+
     // Warn about the next claim only if the undo brings it forward. It does not if the row will
     // wait at least as long as it does now, or gets its lease back.
     let sooner = match options.action {
@@ -498,6 +529,7 @@ fn warn_of_fate(
         _ => due.is_none_or(|due| after.is_some_and(|after| due < after)) && after.is_some(),
     };
     let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
+
     if sooner {
         item.warnings
             .extend(work::at_most_once(&row).map(|objection| objection.message));
@@ -505,6 +537,7 @@ fn warn_of_fate(
             item.warnings.push(cap::fate(&row, options.max_attempts));
         }
     }
+
     if !leased {
         item.warnings
             .extend(retention::fate(&row, due, retention, now, None));
@@ -529,17 +562,21 @@ async fn object_to_second_run(
             "at-most-once",
         ],
     };
+
     let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
     if ids.is_empty() {
         return Ok(());
     }
+
     let mut found = disposition::find(tx, &ids, false).await?;
     tx.foresee(dead_letters::ask_history(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
+
     let mut objections: BTreeMap<Uuid, Vec<Objection>> = found
         .into_iter()
         .map(|item| (item.named, item.objections))
         .collect();
+
     for (item, letter) in planned.iter_mut().zip(letters) {
         let found = letter
             .and_then(|letter| objections.remove(&letter))
@@ -550,5 +587,6 @@ async fn object_to_second_run(
                 .filter(|objection| relevant_codes.contains(&objection.code)),
         );
     }
+
     Ok(())
 }

@@ -51,6 +51,7 @@ impl Undoing {
         } = self.options;
         let ordinals: Vec<i32> = items.iter().map(|(_, item)| item.done.ordinal).collect();
         self.record_before(tx, table, items).await?;
+
         match self.options.method {
             UndoMethod::Row => {
                 let rows: Vec<(i32, Uuid)> = items
@@ -62,6 +63,7 @@ impl Undoing {
                 let restored = rows
                     .into_iter()
                     .filter(|(_, message)| restored.contains(message));
+
                 changes.done.extend(restored.map(|(ordinal, _)| ordinal));
             }
             UndoMethod::PutBack => {
@@ -71,6 +73,7 @@ impl Undoing {
                         Some((item.done.ordinal, item.done.message_id, item.placed_at?))
                     })
                     .collect();
+
                 let went_in =
                     undo::put_back(tx, table, operation, &promoted, reset_attempts).await?;
                 let went_in = promoted
@@ -96,6 +99,7 @@ impl Undoing {
                     .extend(undo::remove_imported(tx, operation, &ordinals).await?);
             }
         }
+
         let claimable: Vec<Option<Uuid>> = items
             .iter()
             .filter(|(_, item)| changes.done.contains(&item.done.ordinal))
@@ -103,11 +107,13 @@ impl Undoing {
             .filter(|row| is_due(row.scheduled_for, tx.now()))
             .map(|row| row.stream_id)
             .collect();
+
         if !claimable.is_empty() {
             changes
                 .notified
                 .insert(table, notify::work(tx, table, &claimable).await?);
         }
+
         Ok(())
     }
 
@@ -123,14 +129,17 @@ impl Undoing {
         let (rows, letters): (Vec<_>, Vec<_>) = items
             .iter()
             .partition(|(_, item)| by_rows && !item.done.handed_over);
+
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
             let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.done.row_id).collect();
             images::of_work_rows(tx, table, &ordinals, &ids).await?;
         }
+
         if letters.is_empty() {
             return Ok(());
         }
+
         let letters: Vec<(i32, Uuid, String)> = letters
             .iter()
             .filter_map(|(ordinal, item)| {
@@ -141,6 +150,7 @@ impl Undoing {
                 ))
             })
             .collect();
+
         images::of_dead_letters(tx, &letters).await
     }
 
@@ -151,6 +161,7 @@ impl Undoing {
         if !changes.done.contains(&facts.done.ordinal) {
             return moved(item);
         }
+
         let row = facts.done.row.as_ref();
         let mut after = json!({"undoes": self.options.action.name(), "table": facts.table.name()});
         if let Some(row) = row {
@@ -161,8 +172,10 @@ impl Undoing {
             };
             after["scheduled_for"] = json!(row.scheduled_for);
             after["attempts"] = json!(attempts);
+
             after["placed_at"] = json!(facts.placed_at);
         }
+
         if self.options.method.takes_out() {
             after["dead_letter"] = json!(if facts.letter_here {
                 "restored"
@@ -170,6 +183,7 @@ impl Undoing {
                 "made anew"
             });
         }
+
         let notified = changes.notified.get(&facts.table).filter(|_| row.is_some());
         done(item, with_notified(&item.effect, notified), after)
     }
@@ -197,6 +211,7 @@ impl Verb for Undoing {
             max_attempts,
             ..
         } = self.options;
+
         json!(super::UndoOptions {
             operation,
             undoes: action.name().to_owned(),
@@ -237,6 +252,7 @@ impl Verb for Undoing {
             let rows: Vec<_> = rows
                 .filter_map(|done| Some((done.work_table?, done.row_id)))
                 .collect();
+
             // If a message is in two tables, only `find` can tell whether a row that we failed to
             // lock is busy or gone.
             let distinct: BTreeSet<Uuid> = rows.iter().map(|(_, id)| *id).collect();
@@ -248,6 +264,7 @@ impl Verb for Undoing {
                     .map(Locks::without_lookup);
             }
         }
+
         let found = find(tx, ids, self.options).await?;
         // Rows that no longer exist need no lock.
         let items = || found.iter().filter_map(|item| item.facts.as_ref());
@@ -264,6 +281,7 @@ impl Verb for Undoing {
             ids.len() == 1,
         )
         .await?;
+
         Ok(Locks::new(locked, found))
     }
 
@@ -283,6 +301,7 @@ impl Verb for Undoing {
                 self.change(tx, table, &of_table, &mut changes).await?;
             }
         }
+
         let due =
             |(_, item): &(i32, &Planned<Item>)| item.facts.as_ref().is_some_and(|facts| facts.due);
         if matches!(self.options.method, UndoMethod::Letter | UndoMethod::Unsend)
@@ -291,6 +310,7 @@ impl Verb for Undoing {
         {
             notify::everyone(tx, notify::DEAD_LETTER).await?;
         }
+
         Ok(items
             .iter()
             .map(|(_, item)| self.outcome(item, &changes))
@@ -317,8 +337,10 @@ async fn lock(
         left.extend(ids.into_iter().filter(|id| !now.contains(id)));
         locked.extend(now);
     }
+
     if !letters.is_empty() {
         locked.extend(dead_letters::lock(tx, letters, wait).await?);
     }
+
     Ok(locked.difference(&left).copied().collect())
 }

@@ -36,11 +36,13 @@ pub(super) async fn of(
     else {
         return Vec::new();
     };
+
     let samples: Vec<Uuid> = groups
         .iter()
         .take(SAMPLED)
         .map(|group| group.sample_id)
         .collect();
+
     // The groups matter more than the suggestions, so an error here only leaves out the replay.
     let (replayable, transient) = judge(context, service, &samples).await.unwrap_or_default();
     let signature = format!("--signature {}", ErrorGroupKey(group.signature));
@@ -55,16 +57,19 @@ pub(super) async fn of(
     } else if replayable.contains(&group.sample_id) {
         steps.push(("replay after a fix", command!("replay{same} {signature}")));
     }
+
     if group.needs_decision > 0 {
         let open = format!(
             "--status needs-decision{} {signature}",
             flags.typed(&["--signature", "--status"])
         );
+
         steps.extend([
             ("hold", command!("dlq hold {open}")),
             ("give up", command!("dlq give-up {open}")),
         ]);
     }
+
     steps
         .into_iter()
         .map(|(label, command)| (label, command.of(service)))
@@ -103,8 +108,10 @@ async fn judge(
                 .as_ref()
                 .is_some_and(|found| found.verdict == Verdict::Retry)
         });
+
         Ok(transient.map(|(id, _)| id).collect())
     };
+
     Ok((
         replayable.collect(),
         context.store.read_of(service, transient).await?,

@@ -32,6 +32,7 @@ impl ByError {
         let answers = fleet.ask(async |context| {
             depth::choose(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
+
             // An error that is rare in each service may be the most frequent of the fleet, so
             // `--limit` is applied after merging.
             let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
@@ -43,6 +44,7 @@ impl ByError {
             depth::warn(context);
             Ok(homes)
         });
+
         let short = layout.is_for_people() && !layout.wide;
         let mut by_signature: BTreeMap<_, Vec<Share>> = BTreeMap::new();
         for answer in answers {
@@ -53,6 +55,7 @@ impl ByError {
                         service: service.clone(),
                         line,
                     };
+
                     by_signature
                         .entry(share.line.signature)
                         .or_default()
@@ -60,19 +63,23 @@ impl ByError {
                 }
             }
         }
+
         let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
         groups.sort_by_key(|group| Reverse(group.count()));
         let all = groups.len();
         let total = groups.iter().map(FleetGroup::count).sum::<i64>();
         groups.truncate(self.groups.limit as usize);
+
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(all)),
             ("total".to_owned(), json!(total)),
         ]);
         fleet.emit(&KIND, &groups, summary)?;
+
         if groups.len() < all {
             fleet.console.mention_more_groups(all - groups.len());
         }
+
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
             let typed = self.filter.typed(&["--signature"]);
             let steps = [
@@ -85,8 +92,10 @@ impl ByError {
                     command!("replay{typed} --signature {signature} --dry-run"),
                 ),
             ];
+
             next_steps::print(fleet.console, &steps);
         }
+
         Ok(fleet.status_of_list(all))
     }
 }
@@ -122,6 +131,7 @@ impl FleetGroup {
             1 => format!("{} {}", share.profile, share.count()),
             _ => format!("{}/{} {}", share.profile, share.service, share.count()),
         };
+
         self.shares
             .iter()
             .map(describe)

@@ -54,6 +54,7 @@ impl ByError {
         let filter = self.filter.clone().filter(&context.settings)?;
         let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
         context.adopt_server_clock();
+
         let mut groups = 0;
         let mut total = 0;
         let mut shown = 0;
@@ -67,6 +68,7 @@ impl ByError {
             }
             None => Vec::new(),
         };
+
         let each = homes.values().flat_map(|(found, _)| &found.groups);
         let needs_decision: i64 = each.map(|group| group.needs_decision).sum();
         for (home, (found, work)) in homes {
@@ -77,14 +79,17 @@ impl ByError {
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
             rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
         }
+
         let summary = Summary::from_iter([
             ("groups".to_owned(), json!(groups)),
             ("total".to_owned(), json!(total)),
         ]);
         let status = context.emit(&KIND, &rows, &summary)?;
+
         if shown < groups {
             context.console.mention_more_groups(groups - shown);
         }
+
         if needs_decision > 0 && shown == groups {
             context.console.note(
                 &if needs_decision == total && context.store.left_out().is_empty() {
@@ -100,6 +105,7 @@ impl ByError {
                 },
             );
         }
+
         filter
             .messages
             .local_times()
@@ -123,6 +129,7 @@ async fn fetch(
             "--work can't be combined with --status or --generation because work rows have neither",
         ));
     }
+
     // Era B: every service of the database reads the same table, and each has work rows of its own.
     let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
     context
@@ -137,12 +144,14 @@ async fn fetch(
                 let groups = dead_letter_groups::groups(tx, filter, limit, details).await?;
                 homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
             }
+
             if let Some((_, Some(work))) = homes.get_mut(&home) {
                 add_failed(work, tx, filter).await?;
             }
             Ok(())
         })
         .await?;
+
     Ok(homes)
 }
 
@@ -161,12 +170,14 @@ async fn add_failed(
     if tables.is_empty() && !filter.tables.is_empty() {
         return Ok(());
     }
+
     let messages = filter.messages.clone();
     let rows = WorkFilter {
         messages,
         tables,
         ..WorkFilter::default()
     };
+
     poison::count(tx, &rows, poison::CountBy::Error, |counted| {
         let failed = work
             .entry(counted.error.as_deref().and_then(signature))
@@ -203,10 +214,12 @@ fn lines(
             }
         })
         .collect();
+
     // Unless all groups were fetched, we cannot tell which errors occur only in work rows.
     if !complete {
         return (lines, all);
     }
+
     let mut alone: Vec<_> = work.into_iter().collect();
     alone.sort_by_key(|(_, failed)| std::cmp::Reverse(failed.count));
     let groups = all + i64::try_from(alone.len()).unwrap_or(i64::MAX);
@@ -217,6 +230,7 @@ fn lines(
         work_rows: Some(failed.count),
         short,
     }));
+
     (lines, groups)
 }
 
@@ -242,6 +256,7 @@ fn error_text(line: &ErrorLine) -> Option<String> {
         .as_deref()
         .map(normalized)
         .filter(|text| !text.is_empty())?;
+
     Some(if line.short {
         truncate_width(short_error(&text), ERROR_WIDTH).into_owned()
     } else {

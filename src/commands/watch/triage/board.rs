@@ -113,6 +113,7 @@ impl Board {
             Target::Change(id) => Some(id),
             _ => None,
         });
+
         Chosen {
             last_change,
             ..self.page().chosen()
@@ -136,14 +137,17 @@ impl Board {
                 text: "Commands run this session".to_owned(),
                 ..Row::default()
             };
+
             self.first.sections.push(Section {
                 expanded: true,
                 ..Section::new(Band::Log, heading)
             });
         }
+
         let Some(log) = self.first.sections.last_mut() else {
             return;
         };
+
         for row in log
             .rows
             .iter_mut()
@@ -151,6 +155,7 @@ impl Board {
         {
             row.target = Target::Nothing;
         }
+
         self.notice = Some(entry.text.clone());
         log.rows.push(Row {
             id: log.rows.len().to_string(),
@@ -173,6 +178,7 @@ impl Board {
                 Mode::List | Mode::Details(_) | Mode::Help => Action::Interrupt,
             };
         }
+
         self.notice = None;
         match (self.mode.clone(), key.code) {
             (Mode::Filter, KeyCode::Esc) => {
@@ -207,6 +213,7 @@ impl Board {
                 (_, None) => return self.browse(code),
             },
         }
+
         Action::Nothing
     }
 
@@ -246,6 +253,7 @@ impl Board {
             KeyCode::Char(key) => return self.dispatch(key),
             _ => {}
         }
+
         Action::Nothing
     }
 
@@ -253,6 +261,7 @@ impl Board {
         let Some(binding) = BINDINGS.iter().find(|binding| binding.key == key) else {
             return Action::Nothing;
         };
+
         match (binding.offer)(&self.chosen()) {
             Some(offer) => self.start(&Command::new(offer.command).arguments()),
             None if self.page().selection().is_some_and(|line| line.row().gone) => {
@@ -274,12 +283,14 @@ impl Board {
         let Some(mut words) = shlex::split(line) else {
             return self.refuse("Missing closing quote.");
         };
+
         if words
             .first()
             .is_some_and(|word| NAMES.contains(&word.as_str()))
         {
             words.remove(0);
         }
+
         self.mode = Mode::List;
         let Some(command) = catalog::find(&words.join(" ")) else {
             return self.refuse(&format!(
@@ -290,11 +301,13 @@ impl Board {
         if self.read_only && !is_read_only(line) {
             return self.refuse("This screen is read-only.");
         }
+
         let has = |flag: &str| {
             words
                 .iter()
                 .any(|word| word.split('=').next() == Some(flag))
         };
+
         if (command.effect == Effect::Changes || has("--ack"))
             && !has("--reason")
             && !has("--dry-run")
@@ -302,6 +315,7 @@ impl Board {
             (self.input, self.mode) = (Input::default(), Mode::Reason(words));
             return Action::Nothing;
         }
+
         Action::Run(words)
     }
 
@@ -313,6 +327,7 @@ impl Board {
         if self.reason.is_empty() {
             return self.refuse("Enter a reason for this change, for the audit log.");
         }
+
         self.mode = Mode::List;
         let end_of_flags = words
             .iter()

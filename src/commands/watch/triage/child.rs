@@ -31,6 +31,7 @@ impl Launcher {
             (DISCARD_TYPEAHEAD, Some("1".to_owned())),
             ("NO_COLOR", no_color),
         ];
+
         Self {
             environment: child_process::environment(context, own),
         }
@@ -47,6 +48,7 @@ impl Launcher {
             .env_clear()
             .envs(self.environment.iter().cloned());
         let mut child = ChildGuard(command.spawn().map_err(failed)?);
+
         Ok(child.0.wait().await.map_err(failed)?.code())
     }
 }
@@ -89,6 +91,7 @@ impl Finished {
                 )
             }
         };
+
         let changed = match operations {
             [one] if one.done > 0 && one.pending == 0 => Some(one),
             _ => None,
@@ -117,6 +120,7 @@ impl Finished {
             ),
             ..Row::default()
         };
+
         (row, undone)
     }
 }

@@ -67,12 +67,14 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
         height(footer.len()),
     ]));
     frame.render_widget(header(board, age, top.width), top);
+
     if let Some(error) = &board.trouble {
         frame.render_widget(
             plain(&format!("Refresh failed: {error}")).red().bold(),
             trouble,
         );
     }
+
     let (explanation, hidden_details) = explanation(board, details);
     if board.mode == Mode::Help {
         frame.render_widget(Paragraph::new(help()), list.union(details));
@@ -82,6 +84,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
         frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).dim(), figures);
         frame.render_widget(explanation, details);
     }
+
     frame.render_widget(Paragraph::new(footer), bottom);
     if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
         let (_, column) = typed(board, &prompt, usize::from(bottom.width));
@@ -90,6 +93,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
             bottom.bottom() - 1,
         ));
     }
+
     hidden_details
 }
 
@@ -104,6 +108,7 @@ fn left_and_right(left: &str, right: &str, width: u16) -> String {
     let right = escape_terminal(right);
     let room = usize::from(width).saturating_sub(right.width() + usize::from(!right.is_empty()));
     let left = truncate_width(&left, room);
+
     format!(
         "{left}{:1$}{right}",
         "",
@@ -132,6 +137,7 @@ fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
     } else {
         Style::new()
     };
+
     Text::styled(left_and_right(&title, &right, width), style.bold())
 }
 
@@ -146,6 +152,7 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
         .sections
         .iter()
         .any(|section| matches!(section.band, Band::Attention | Band::Opened));
+
     if !has_problems {
         let text = if board.vitals.is_complete {
             "Nothing needs attention."
@@ -154,22 +161,27 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
         };
         texts.push(plain(text).green());
     }
+
     if lines.is_empty() && !page.filter().is_empty() {
         texts.push(plain("No rows match the filter."));
     }
+
     for (index, line) in lines.iter().enumerate() {
         if band.replace(line.section.band) != Some(line.section.band) {
             texts.extend(title(line.section.band));
         }
+
         let is_selected = index == page.position(&lines);
         if is_selected {
             selected = texts.len();
         }
+
         let folded = page.count(line.section) + 1
             - lines
                 .iter()
                 .filter(|other| std::ptr::eq(other.section, line.section))
                 .count();
+
         texts.push(row(
             *line,
             is_selected,
@@ -178,6 +190,7 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
             area.width,
         ));
     }
+
     let height = usize::from(area.height);
     let top = selected
         .saturating_sub(height / 2)
@@ -187,6 +200,7 @@ fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
     if let (Some(last), true) = (texts.last_mut(), below > 0 && height > 2) {
         *last = plain(&format!("  ↓ {} more lines", below + 1)).dim();
     }
+
     texts
 }
 
@@ -239,6 +253,7 @@ fn row(
             parts.collect::<Vec<_>>().join("  ")
         }
     };
+
     let style = match (line.row, section.band) {
         _ if row.gone => Style::new().dim(),
         (None, Band::Attention) => Style::new().fg(if section.critical {
@@ -250,6 +265,7 @@ fn row(
         (_, Band::Automatic) => Style::new().dim(),
         _ => Style::new(),
     };
+
     Text::styled(
         left_and_right(&left, &right, width),
         if is_selected { style.reversed() } else { style },
@@ -265,6 +281,7 @@ fn trend(board: &Board) -> Text<'static> {
             .map(|group| group.iter().copied().max().unwrap_or_default())
             .collect()
     };
+
     let chart = |label: &str, values: Vec<i64>, unit: &str| {
         let latest = *values.last()?;
         Some(format!(
@@ -272,6 +289,7 @@ fn trend(board: &Board) -> Text<'static> {
             sparkline(&peaks(values))
         ))
     };
+
     let backlog = chart(
         "Backlog",
         trend.iter().map(|(backlog, _)| *backlog).collect(),
@@ -282,6 +300,7 @@ fn trend(board: &Board) -> Text<'static> {
         trend.iter().filter_map(|(_, rate)| *rate).collect(),
         "/min",
     );
+
     plain(
         &backlog
             .into_iter()
@@ -297,6 +316,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
     let Some(row) = page.selection().map(Line::row) else {
         return Default::default();
     };
+
     let lines = match (&row.details, &board.report) {
         _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
         (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
@@ -304,6 +324,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         _ => vec!["Loading…".to_owned()],
     };
     let escaped: Vec<_> = lines.iter().map(|line| escape_terminal(line)).collect();
+
     // Unlike `wrap`, this also splits long commands and ids, which would otherwise be cut off.
     let wrapping =
         textwrap::Options::new(width.into()).word_splitter(textwrap::WordSplitter::NoHyphenation);
@@ -311,6 +332,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         .iter()
         .flat_map(|line| textwrap::wrap(line, &wrapping))
         .collect();
+
     // The border takes one line.
     let hidden = (lines.len() + 1).saturating_sub(height.into());
     let title = row
@@ -337,6 +359,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'s
         .skip(top)
         .map(|line| Text::raw(line.into_owned()))
         .collect();
+
     (Paragraph::new(shown).block(block), hidden)
 }
 
@@ -365,6 +388,7 @@ fn help() -> Vec<Text<'static>> {
         .chain(commands);
     let keys = keys.map(|(key, what)| Text::from(vec![format!("{key:>8}  ").bold(), what.into()]));
     let safety = "Each key runs the regular command, with a preview and a confirmation prompt.";
+
     keys.chain([Text::default(), plain(safety)]).collect()
 }
 
@@ -384,6 +408,7 @@ fn typed(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
         .input
         .visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
     let visible: String = board.input.value().chars().skip(hidden).collect();
+
     (
         plain(&format!("{prompt}{visible}")),
         prompt.width() + board.input.visual_cursor().saturating_sub(hidden),
@@ -404,6 +429,7 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
                     .yellow(),
             );
         }
+
         let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
         lines.push(
             plain(&truncate_width(
@@ -413,10 +439,12 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
             .bold(),
         );
     }
+
     if let Some(prompt) = prompt(board) {
         lines.push(typed(board, &prompt, width).0);
         return lines;
     }
+
     let page = board.page();
     let chosen = board.chosen();
     let offers = chosen
@@ -431,6 +459,7 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
         (marked, _) => Some(format!("unmark {marked}")),
     };
     keys.extend(back.map(|what| ("Esc".to_owned(), what)));
+
     let opens = page
         .selection()
         .is_some_and(|line| line.row().opens.is_some())
@@ -442,6 +471,7 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
         (":", "command"),
     ]);
     keys.extend(general.map(|(key, what)| (key.to_owned(), what.to_owned())));
+
     let always =
         [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
     let length = |keys: &[(String, String)]| {
@@ -449,7 +479,9 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
             .map(|(key, what)| key.width() + what.width() + 3)
             .sum::<usize>()
     };
+
     while length(&keys) + length(&always) > width + 2 && keys.pop().is_some() {}
+
     let spans = keys
         .into_iter()
         .chain(always)

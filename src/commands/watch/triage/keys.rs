@@ -65,6 +65,7 @@ pub const BINDINGS: [Binding; 9] = [
                 (id, "running") => Some(offer("resume", format!("operation resume {id}"))),
                 _ => None,
             };
+
             chosen
                 .dead_letters("replay", "replay")
                 .or_else(|| chosen.messages("retry"))
@@ -100,6 +101,7 @@ pub const BINDINGS: [Binding; 9] = [
                     .operation()
                     .map(|(id, _)| offer("cancel", format!("operation cancel {id}")))
             };
+
             chosen
                 .dead_letters("give up", "dlq give-up")
                 .or_else(cancel)
@@ -216,6 +218,7 @@ impl Chosen<'_> {
         })?;
         let (ids, mut tables): (Vec<&str>, Vec<&str>) = messages.into_iter().unzip();
         tables.dedup();
+
         // An id can be in two tables. Without `--table`, the command refuses such an id.
         let table = if let [table] = tables[..] {
             format!(" --table {table}")
@@ -233,6 +236,7 @@ impl Chosen<'_> {
                 None
             }
         });
+
         let groups = self.each(|target| {
             if let Target::Group(group) = target {
                 Some(group)
@@ -241,6 +245,7 @@ impl Chosen<'_> {
             }
         });
         let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
+
         Some(offer(label, format!("{verb} {selection}")))
     }
 
@@ -263,6 +268,7 @@ fn filter(groups: &[&Group]) -> Option<String> {
         .map(|group| group.condition.as_str())
         .collect();
     let count: u64 = groups.iter().map(|group| group.count).sum();
+
     Some(format!(
         "--status {status} {} --older-than {counted_at} --expect {count}",
         conditions.join(" ")

@@ -61,6 +61,7 @@ impl Listing {
             Self::LibrarySagas => "saga stuck --source library".to_owned(),
             Self::Findings => "finding list --state open".to_owned(),
         };
+
         format!("{list} --limit {LIMIT}")
     }
 
@@ -95,6 +96,7 @@ impl Listing {
             .iter()
             .map(|row| self.row(Fields(row), read_at))
             .collect();
+
         if report["page"]["next"].is_string()
             || report["summary"]["groups"].as_u64() > Some(data.len() as u64)
         {
@@ -126,6 +128,7 @@ impl Listing {
                 } else {
                     listed.target
                 };
+
                 Row {
                     facts: row.text("state").replace('-', " "),
                     at: row.time("at"),
@@ -203,6 +206,7 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
             Fields(row).error().unwrap_or_default()
         )
     });
+
     let about = "These errors look transient, so a replay may succeed once the outage is over. The \
                  count includes dead letters that the service would retry later.";
     Some(Row {

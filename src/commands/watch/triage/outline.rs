@@ -15,12 +15,14 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         .circumstances
         .iter()
         .flat_map(|around| around.service_notes(&vitals.service));
+
     for (index, note) in notes.enumerate() {
         sections.push(Section::new(
             Band::Attention,
             heading(format!("note {index}"), note.clone(), [note]),
         ));
     }
+
     sections.extend(needs::unknown(&vitals.findings).map(|finding| {
         let text = format!("{}: {}", finding.name, finding.message);
         Section::new(
@@ -28,6 +30,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             heading(format!("unknown {}", finding.name), text.clone(), [text]),
         )
     }));
+
     sections.extend(
         sample
             .operations
@@ -35,6 +38,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             .flatten()
             .map(|one| Section::new(Band::InProgress, operation(one))),
     );
+
     for postponed in needs::postponed(vitals) {
         let about = [
             postponed.text.clone(),
@@ -50,8 +54,10 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         } else {
             Some(Listing::Groups("held-by-operator"))
         };
+
         sections.push(Section::new(Band::OnHold, Row { opens, ..heading }));
     }
+
     sections.extend(needs::automatic(vitals).map(|text| {
         let heading = heading("automatic".to_owned(), text.clone(), [text]);
         Section::new(
@@ -62,6 +68,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             },
         )
     }));
+
     sections
 }
 
@@ -82,6 +89,7 @@ fn problem(need: &needs::Need<'_>) -> Section {
         ..
     } = need.finding;
     let listing = Listing::of_check(name);
+
     // The check's message may count more than the heading does, such as dead letters that the
     // service will retry.
     let summary = if listing.is_some() {
@@ -98,6 +106,7 @@ fn problem(need: &needs::Need<'_>) -> Section {
         need.text.to_owned(),
         about.into_iter().flatten(),
     );
+
     match (&mut heading.details, need.command.words()) {
         (_, words)
             if listing.is_none()
@@ -112,6 +121,7 @@ fn problem(need: &needs::Need<'_>) -> Section {
         }
         _ => {}
     }
+
     Section {
         critical: *state == State::Critical,
         check: Some(name),
@@ -130,6 +140,7 @@ fn operation(one: &OpenOperation) -> Row {
         pending,
         ..
     } = one;
+
     Row {
         id: id.to_string(),
         text: format!("{action} by {actor}: {}", state.replace('-', " ")),

@@ -51,6 +51,7 @@ impl Page {
             expanded: true,
             ..Section::new(Band::Opened, heading)
         };
+
         Some(Self {
             sections: vec![section],
             ..Self::default()
@@ -64,6 +65,7 @@ impl Page {
             .iter_mut()
             .filter(|known| known.band != Band::Log);
         sampled.for_each(|known| known.heading.gone = true);
+
         let mut next = 0;
         for section in sections {
             let Some(at) = self
@@ -75,12 +77,14 @@ impl Page {
                 next += 1;
                 continue;
             };
+
             let known = &mut self.sections[at];
             known.is_current &= known.heading.text == section.heading.text;
             known.heading = section.heading;
             known.critical = section.critical;
             next = next.max(at + 1);
         }
+
         self.sections.sort_by_key(|section| section.band);
         for section in self
             .sections
@@ -90,6 +94,7 @@ impl Page {
             section.update_rows(Vec::new());
             section.is_current = false;
         }
+
         self.selected = self.selection().map(Line::place);
     }
 
@@ -119,6 +124,7 @@ impl Page {
                     row: Some(row),
                 })
                 .enumerate();
+
             let is_shown = |(index, line): &(usize, Line<'_>)| {
                 unfolded || *index < self.preview || self.selected == Some(line.place())
             };
@@ -166,6 +172,7 @@ impl Page {
             .or(behind.first().copied());
         self.selected = next.map(|line| line.place());
         self.sections.retain(|section| !section.heading.gone);
+
         self.sections
             .iter_mut()
             .for_each(|section| section.rows.retain(|row| !row.gone));
@@ -213,14 +220,17 @@ impl Page {
         if line.row.is_some() || line.section.listing.is_none() {
             return vec![line];
         }
+
         let rows: Vec<&Row> = self
             .rows(line.section)
             .filter(|row| !row.gone && row.target != Target::Nothing)
             .collect();
+
         // The first row may be a shortcut that overlaps with the others.
         let Some(last) = rows.last().map(|row| &row.target) else {
             return Vec::new();
         };
+
         let is_counted = |row: &&Row| row.target.combines_with(last) || !last.combines_with(last);
         rows.iter()
             .copied()
@@ -243,6 +253,7 @@ impl Page {
         let Some(first) = covered.first().and_then(|line| line.row).filter(markable) else {
             return false;
         };
+
         let kept = self
             .marked()
             .into_iter()
@@ -253,6 +264,7 @@ impl Page {
         } else {
             marked.extend(covered.into_iter().map(Line::place))
         }
+
         self.set_marks(&marked);
         true
     }
@@ -261,6 +273,7 @@ impl Page {
         let Some((id, _)) = self.selection().map(Line::place) else {
             return;
         };
+
         for section in self
             .sections
             .iter_mut()
@@ -283,6 +296,7 @@ impl Page {
         } else {
             marked
         };
+
         Chosen {
             targets: lines.into_iter().map(|line| &line.row().target).collect(),
             is_heading,

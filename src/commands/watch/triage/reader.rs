@@ -80,6 +80,7 @@ impl<'c> Background<'c> {
             wide: false,
             ..context.console.layout().clone()
         };
+
         Self {
             idle: Some(Reader {
                 context,
@@ -104,6 +105,7 @@ impl<'c> Background<'c> {
         let Some(mut reader) = self.idle.take() else {
             return;
         };
+
         self.busy = Some(Box::pin(async move {
             let begun = Clock::now();
             let answer = reader.answer(request).await;
@@ -163,6 +165,7 @@ impl Reader<'_> {
                 rows.extend(transient_row(&report, self.context.now()));
             }
         }
+
         let report = self.json(&listing.command(), listing.columns()).await?;
         rows.extend(listing.rows(&report, self.context.now()));
         Ok(rows)
@@ -176,12 +179,14 @@ impl Reader<'_> {
                 group["sample_id"].as_str()?.parse().ok()?,
             ))
         };
+
         let samples: Vec<_> = groups["data"]
             .as_array()
             .into_iter()
             .flatten()
             .filter_map(sample)
             .collect();
+
         let found = outlooks(&mut self.context.store, &self.context.settings, &samples)
             .await
             .unwrap_or_default();
@@ -210,6 +215,7 @@ impl Reader<'_> {
                     .lines()
                     .filter(|line| !line.is_empty())
                     .map(str::to_owned);
+
                 Ok(lines.chain(remarks.map(|(_, text)| text)).collect())
             }
         }
@@ -227,6 +233,7 @@ impl Reader<'_> {
                 },
             )
             .await?;
+
         serde_json::from_str(&text)
             .map_err(|error| Error::bug("a report is not valid JSON").because(error))
     }
@@ -240,6 +247,7 @@ impl Reader<'_> {
             source.ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
         let context = &mut self.context;
         *context.console = Console::recording(layout, Vec::new());
+
         match source {
             Source::Dlq(command) => drop(Box::pin(command.run(context)).await?),
             Source::Finding(command) => drop(Box::pin(command.run(context)).await?),
@@ -248,6 +256,7 @@ impl Reader<'_> {
             Source::Saga(command) => drop(Box::pin(command.run(context)).await?),
             Source::Stream(command) => drop(Box::pin(command.run(context)).await?),
         }
+
         context.adopt_server_clock();
         let layout = context.console.layout().clone();
         let console = std::mem::replace(
@@ -260,6 +269,7 @@ impl Reader<'_> {
             .take()
             .map(|report| report.render(&layout))
             .transpose()?;
+
         Ok((text.unwrap_or_default(), transcript))
     }
 
@@ -274,6 +284,7 @@ impl Reader<'_> {
             audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATIONS).await
         };
         let mut operations = self.context.store.read_bare(list).await?;
+
         // A runner records the command line in the form in which it was requested.
         let is_this = |one: &Operation| {
             one.argv.get(1..) == Some(&argv) || one.selection.get("runner").is_some()
@@ -293,6 +304,7 @@ fn diagnosis(report: &Value) -> Vec<String> {
     for lane in report["data"].as_array().into_iter().flatten() {
         let text = |key: &str| lane[key].as_str().map(str::to_owned);
         lines.extend(text("asked").into_iter().chain(text("verdict")));
+
         // The remedies are for the head of the stream, but the keys act on the selected message.
         let remedies = lane["remedies"]
             .as_array()
@@ -301,6 +313,7 @@ fn diagnosis(report: &Value) -> Vec<String> {
         lines.extend(text("why").map(|why| format!("Why: {why}")));
         lines.extend(text("error").map(|error| format!("Error: {error}")));
     }
+
     if lines.is_empty() {
         vec!["Nothing is waiting in this stream.".to_owned()]
     } else {
@@ -321,6 +334,7 @@ fn remedy(remedy: &Value) -> Option<String> {
         .iter()
         .find(|binding| binding.remedy == Some(name))
         .filter(|_| flags.is_empty());
+
     Some(match key {
         Some(binding) => format!("{}  {name}: {effect}", binding.key),
         None if flags.is_empty() => format!(":  {effect}; run `{} {name}`", program()),

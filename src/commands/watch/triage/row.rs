@@ -161,6 +161,7 @@ impl Section {
                 None => self.rows.push(row),
             }
         }
+
         self.rows.iter_mut().for_each(|row| row.marked &= !row.gone);
     }
 }

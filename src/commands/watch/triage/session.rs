@@ -46,10 +46,12 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     let begun = Clock::now();
     let sample = Sample::fetch(&mut context.store, &options.checks).await?;
     context.store.forbid_prompts();
+
     let mut board = new_board(context, &sample, options.read_only);
     let mut console = Console::recording(context.console.layout().clone(), Vec::new());
     let launcher = Launcher::of(context);
     let progress = context.store.progress();
+
     let mut session = Session {
         background: Background::new(context.hand_over(&mut console), options.checks),
         pace: Pace::new(options.every, begun),
@@ -64,18 +66,21 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
         logged: BTreeSet::new(),
     };
     session.show_sample();
+
     let ended = session.run(context.console).await;
     let Session {
         background,
         finished: unlogged,
         ..
     } = session;
+
     match background.into_store() {
         Some(store) => context.store = store,
         // A dropped query would keep running on the server. Cancel it, but don't keep the user
         // waiting for long.
         None => cancel(&progress, CANCEL_TIMEOUT, &progress.backends()).await,
     }
+
     unlogged
         .iter()
         .for_each(|finished| board.record(finished.entry(&[]).0, None));
@@ -95,6 +100,7 @@ fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
         sample.vitals.service, settings.target.database.value
     );
     let (instances, table, is_complete, trend) = Default::default();
+
     Board {
         is_production: settings.is_production(),
         read_only,
@@ -123,6 +129,7 @@ fn summary(board: &Board) -> String {
         let Details::Text(lines) = &row.details else {
             continue;
         };
+
         text.push_str(if index == 0 {
             "Commands that you ran:\n"
         } else {
@@ -131,6 +138,7 @@ fn summary(board: &Board) -> String {
         text.push_str(&format!("  {}\n", row.text));
         text.extend(lines.iter().take(2).map(|line| format!("    {line}\n")));
     }
+
     let on_hold = board
         .first
         .sections
@@ -166,6 +174,7 @@ impl Session<'_, '_> {
             {
                 self.background.start(request);
             }
+
             let age = self.sampled_at.elapsed();
             screen.draw(|frame| self.board.hidden_details = frame::draw(frame, self.board, age))?;
             let key = tokio::select! {
@@ -177,6 +186,7 @@ impl Session<'_, '_> {
                 () = tokio::time::sleep(TICK) => None,
             };
             let Some(key) = key else { continue };
+
             self.pressed_at = Clock::now();
             match self.board.press(key) {
                 Action::Nothing => {}
@@ -198,6 +208,7 @@ impl Session<'_, '_> {
         let _interrupts = leave_interrupts_to_child();
         console.print(&format!("\n$ {}\n", child::shown(&words)))?;
         let since = self.sample.vitals.now;
+
         // A read that is under way must end, or its transaction would stay open during the prompt.
         let mut answered = None;
         let exit = {
@@ -208,6 +219,7 @@ impl Session<'_, '_> {
                     .map(|()| exit)
             };
             tokio::pin!(command);
+
             loop {
                 tokio::select! {
                     exit = &mut command => break exit?,
@@ -215,14 +227,17 @@ impl Session<'_, '_> {
                 }
             }
         };
+
         answered
             .into_iter()
             .for_each(|(answer, took)| self.accept(answer, took));
+
         // After a cancelled command, the same key must act on the same rows, not on the one under
         // the cursor.
         if matches!(exit, Some(0 | 3)) {
             self.board.page_mut().clear_marks();
         }
+
         self.finished.push(Finished { words, exit, since });
         Ok(())
     }
@@ -234,6 +249,7 @@ impl Session<'_, '_> {
         if self.pace.wait().is_zero() {
             return Some(Request::Sample);
         }
+
         let page = self.board.page();
         let stale = page
             .sections
@@ -242,6 +258,7 @@ impl Session<'_, '_> {
         if let Some(listing) = stale.filter_map(|section| section.listing.clone()).next() {
             return Some(Request::List(listing));
         }
+
         let row = page.selection()?.row();
         let is_read = self
             .board
@@ -251,6 +268,7 @@ impl Session<'_, '_> {
         let is_wanted = row.details.command().is_some()
             && !row.gone
             && self.pressed_at.elapsed() >= DETAILS_DELAY;
+
         (is_wanted && !is_read).then(|| Request::Details(row.details.clone(), width))
     }
 
@@ -277,6 +295,7 @@ impl Session<'_, '_> {
                         .iter_mut()
                         .flat_map(|page| &mut page.sections),
                 );
+
                 for section in sections.filter(|section| {
                     section.listing.as_ref() == Some(&listing) && !section.heading.gone
                 }) {
@@ -302,10 +321,12 @@ impl Session<'_, '_> {
         let sample = &self.sample;
         let board = &mut *self.board;
         let service = &sample.vitals;
+
         if board.trouble.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
             self.listed_at = Clock::now();
             board.expire();
         }
+
         self.sampled_at = Clock::now();
         board.first.update(outline::sections(sample));
         let vitals = &mut board.vitals;
@@ -314,6 +335,7 @@ impl Session<'_, '_> {
             overview::live_instances(service),
             overview::table(service, service.now),
         );
+
         let states = [
             WorkState::Waiting,
             WorkState::Retrying,
@@ -326,6 +348,7 @@ impl Session<'_, '_> {
             rows.sum::<Option<i64>>()
                 .map(|backlog| (backlog, sample.dead_letters_per_minute())),
         );
+
         vitals
             .trend
             .drain(..vitals.trend.len().saturating_sub(HISTORY));

@@ -36,6 +36,7 @@ fn heading(check: &'static str, text: &str) -> Section {
         text: text.to_owned(),
         ..Row::default()
     };
+
     Section {
         check: Some(check),
         listing: Listing::of_check(check),
@@ -53,6 +54,7 @@ fn headings() -> Vec<Section> {
         },
         ..Row::default()
     };
+
     vec![
         heading("blocked-streams", "2 streams are stuck"),
         heading("dead-letters", "9 dead letters need a decision"),
@@ -66,6 +68,7 @@ fn streams(numbers: &[u128]) -> Vec<Row> {
         json!({"message_id": id(*number), "table": "outbox", "message_type": format!("Shop.Order{number}, Shop"),
                "cause": "parked", "followers": 5, "since": "1999-12-31T23:04:00Z"})
     };
+
     rows(
         &Listing::Streams { stuck: true },
         numbers.iter().map(stream).collect(),
@@ -85,6 +88,7 @@ fn board() -> Board {
     let mut board = Board::new("orders on shop".to_owned(), vitals);
     board.first.preview = 3;
     board.first.update(headings());
+
     let groups = json!([
         {"signature": "00000000000000aa", "count": 5, "error": "System.TimeoutException: \u{1b}[2J", "new": true},
         {"signature": null, "count": 4, "verdict": "quarantine", "last_seen": "1999-12-31T23:47:00Z"},
@@ -98,10 +102,12 @@ fn board() -> Board {
             .collect(),
         rows(&Listing::StuckSagas, sagas),
     ];
+
     for (section, rows) in board.first.sections.iter_mut().zip(lists) {
         section.update_rows(rows);
         section.is_current = true;
     }
+
     board.reason = "why".to_owned();
     board
 }
@@ -117,6 +123,7 @@ fn press(board: &mut Board, keys: &str) -> Option<String> {
         '\u{15}' => KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL),
         key => code(key).into(),
     };
+
     match keys
         .chars()
         .map(|letter| board.press(key(letter)))
@@ -178,6 +185,7 @@ fn each_key_builds_the_command_for_its_rows() {
             "{keys:?}"
         );
     }
+
     assert_eq!(
         press(&mut board(), "jm"),
         Some(format!("message report {one}"))
@@ -202,6 +210,7 @@ fn every_offered_command_parses_and_has_no_override() {
             let Action::Run(words) = action else {
                 panic!("{key} ran nothing")
             };
+
             Cli::try_parse_from(["whizbang".to_owned()].iter().chain(&words)).unwrap();
             let mut flags = words
                 .iter()
@@ -246,6 +255,7 @@ fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reas
             .chain(headings())
             .collect(),
     );
+
     board.first.sections[1].update_rows(streams(&[3, 2, 1]));
     let promote = Some(format!("promote {} --table outbox --reason=why", id(2)));
     assert_eq!(press(&mut board, "\r"), promote);
@@ -296,6 +306,7 @@ fn a_read_only_screen_runs_no_change() {
         );
         assert!(board.notice.is_some(), "{line}");
     }
+
     let mut board = Board {
         read_only: true,
         ..board()
@@ -311,6 +322,7 @@ fn a_read_only_screen_runs_no_change() {
 fn undo_takes_the_last_change_that_was_not_undone() {
     let mut board = board();
     assert_eq!(press(&mut board, "u"), None);
+
     for number in [5, 6] {
         board.record(
             Row {
@@ -320,10 +332,12 @@ fn undo_takes_the_last_change_that_was_not_undone() {
             None,
         );
     }
+
     assert_eq!(
         press(&mut board, "u\r"),
         Some(format!("undo {} --reason=why", id(6)))
     );
+
     board.record(Row::default(), Some(id(6)));
     assert_eq!(
         press(&mut board, "u\r"),
@@ -351,6 +365,7 @@ fn the_frames_are_as_recorded() {
             [(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"),
         );
     }
+
     insta::with_settings!({snapshot_path => "../../../../tests/snapshots/watch", prepend_module_to_snapshot => false, omit_expression => true}, {
         insta::assert_snapshot!("frames", frames);
     });
@@ -361,12 +376,14 @@ fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
     let mut board = board();
     press(&mut board, "j");
     board.press(KeyCode::Tab.into());
+
     let selected = board.first.selection().unwrap().row().clone();
     let lines = (0..30)
         .map(|number| format!("<{number}> {}", "wraps ".repeat(20)))
         .chain(["the end".to_owned()]);
     board.report = Some((selected.details.clone(), lines.collect()));
     drawn(&mut board, 80, 24);
+
     for (keys, shown, hidden) in [
         ("G", "the end", "<0>"),
         ("jjjk", "<29>", "the end"),

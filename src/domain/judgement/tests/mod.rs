@@ -93,6 +93,7 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
         }],
         ..Judge::default()
     };
+
     let text = status(503);
     for (message_type, deadline, verdict) in [
         ("Payments.Capture", None, Verdict::Retry),
@@ -110,6 +111,7 @@ fn the_verdict_after_the_deadline_depends_on_the_type() {
             "{message_type} {deadline:?}"
         );
     }
+
     assert_eq!(
         judge.limits_for(Some("Payments.Capture")).same_error,
         5,
@@ -127,6 +129,7 @@ fn exhausted_attempts_do_not_change_the_verdict() {
         rules: vec![own],
         ..Judge::default()
     };
+
     for code in [503, 404] {
         let text = status(code);
         for (attempts, used_up) in [(7, false), (8, true), (100, true)] {
@@ -263,6 +266,7 @@ fn an_at_most_once_message_is_never_retried() {
         rules: vec![own],
         ..Judge::default()
     };
+
     for (code, verdict) in [
         (503, Verdict::Probe),
         (408, Verdict::Probe),
@@ -330,6 +334,7 @@ fn what_has_not_failed_is_not_judged() {
     };
     assert_eq!(judge.judge(&quiet(7)), None);
     assert!(judge.tried(&quiet(7)).is_empty());
+
     decides(&quiet(8), Verdict::Probe, "no-outcome");
     assert_eq!(
         judge.judge(&Case {
@@ -339,6 +344,7 @@ fn what_has_not_failed_is_not_judged() {
         None,
         "99 is a row's first value"
     );
+
     decides(
         &Case {
             dead: true,
@@ -358,12 +364,14 @@ fn the_same_error_is_counted_over_the_incarnations_of_a_message() {
         (judge.turns_at(&fresh), judge.repeats(&fresh)),
         (Some(4), false)
     );
+
     let again = Case { before: 4, ..fresh };
     assert_eq!(judge.judge(&again).unwrap().verdict, Verdict::Quarantine);
     assert_eq!(
         (judge.turns_at(&again), judge.repeats(&again)),
         (None, true)
     );
+
     let passing = status(503);
     assert_eq!(
         judge.turns_at(&case(&passing, 1)),
@@ -402,6 +410,7 @@ fn rules_of_the_configuration_come_first_and_all_their_conditions_hold() {
         };
         judge.judge(case).unwrap().rule == "own"
     };
+
     let payments = Case {
         message_type: Some("Payments.Capture"),
         reason: Some(FailureReason::THROTTLED),
@@ -544,6 +553,7 @@ fn a_rule_that_says_retry_ends_at_the_deadline() {
         }],
         ..Judge::default()
     };
+
     let text = status(404);
     let late = Case {
         deadline: Some(NOW),
@@ -561,6 +571,7 @@ fn rules_are_listed_up_to_the_deciding_one() {
         }],
         ..Judge::default()
     };
+
     let text = status(503);
     let tried = judge.tried(&case(&text, 1));
     let names: Vec<&str> = tried.iter().map(|tried| tried.rule.as_str()).collect();
@@ -628,6 +639,7 @@ fn verdict_names_parse_and_rule_names_are_unique() {
     for verdict in Verdict::value_variants() {
         assert_eq!(verdict.name().parse(), Ok(*verdict));
     }
+
     let mut names: Vec<&str> = RULES.iter().map(|rule| rule.name).collect();
     names.sort_unstable();
     names.dedup();
@@ -681,6 +693,7 @@ fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
         first_built_in(&case),
         (Verdict::Quarantine, "event-body-missing".to_owned())
     );
+
     let case = Case {
         reason: Some(FailureReason::from_i32(30)),
         ..Case::of(Some("boom"), Instant::NegInfinity)

@@ -72,12 +72,14 @@ impl Key {
             &self.invariant,
             self.repair.name(),
         ];
+
         let mut digest = Sha256::new();
         for part in parts {
             // The length prefix keeps different keys from hashing the same bytes.
             digest.update((part.len() as u64).to_be_bytes());
             digest.update(part.as_bytes());
         }
+
         let mut bytes = [0; 16];
         bytes.copy_from_slice(&digest.finalize()[..16]);
         uuid::Builder::from_custom_bytes(bytes).into_uuid()
@@ -264,6 +266,7 @@ impl Definition {
             }
             _ => {}
         }
+
         let silent = replies.iter().find_map(|reply| {
             let why = reply.answer.why()?;
             Some(Proposal::Wait(format!(
@@ -271,9 +274,11 @@ impl Definition {
                 reply.probe
             )))
         });
+
         let nothing_left = replies
             .iter()
             .all(|reply| reply.answer == Answer::NotDurable);
+
         // A second compensation while the saga's own is running could undo things twice.
         match (standing, &silent) {
             (Standing::Compensating, Some(silent)) => return silent.clone(),
@@ -283,17 +288,20 @@ impl Definition {
             (Standing::Compensating, None) if !nothing_left => return Proposal::NotUndone,
             _ => {}
         }
+
         if policy == RepairPolicy::Human {
             return human("the policy requires a manual decision");
         }
         if let Some(silent) = silent {
             return silent;
         }
+
         let compensate = || match self.compensate {
             _ if standing.terminal() == Some(true) && nothing_left => human(NOTHING_LEFT),
             Some(_) => Proposal::Make(Repair::Compensate),
             None => human("no compensation is configured for it"),
         };
+
         match policy {
             RepairPolicy::Human | RepairPolicy::Compensate => compensate(),
             RepairPolicy::ProbeAndComplete if standing.terminal() == Some(true) => {
@@ -354,23 +362,27 @@ pub fn judge(
         Repair::Compensate => reply.answer == Answer::NotDurable,
         Repair::Complete => reply.answer == Answer::Durable { unique: true },
     };
+
     let names = |replies: Vec<&ParticipantAnswer>| {
         replies
             .into_iter()
             .map(|reply| reply.probe.clone())
             .collect::<Vec<_>>()
     };
+
     let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
         replies.iter().partition(is_expected);
     let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
     let undone = names(good);
     let mut remains = names(bad);
+
     // Whatever the participants say, the repair is not done while the saga itself still runs, or
     // has ended the other way.
     let contrary = match repair {
         Repair::Compensate => Standing::Succeeded,
         Repair::Complete => Standing::Failed,
     };
+
     match standing {
         Some(standing) if standing.terminal() == Some(false) || standing == contrary => {
             known = true;
@@ -379,6 +391,7 @@ pub fn judge(
         Some(_) => {}
         None => remains.push("the saga itself, which cannot be read".to_owned()),
     }
+
     if remains.is_empty() && !replies.is_empty() {
         return Result {
             state: State::Done,
@@ -387,6 +400,7 @@ pub fn judge(
             why: None,
         };
     }
+
     let failed = match repair {
         Repair::Compensate => State::CompensationFailed,
         Repair::Complete => State::Failed,
@@ -399,6 +413,7 @@ pub fn judge(
         Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
         Effect::Unknown(why) => (State::Unknown, why.clone()),
     };
+
     Result {
         state,
         undone,

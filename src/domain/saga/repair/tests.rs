@@ -24,6 +24,7 @@ fn whole() -> Definition {
             timeout: Duration::from_secs(1),
         })
     };
+
     Definition {
         compensate: call(),
         complete: call(),
@@ -45,13 +46,16 @@ fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
         Proposal::Make(Repair::Compensate)
     );
     assert_eq!(by_probes(&[GONE, GONE]), Proposal::Make(Repair::Compensate));
+
     for doubtful in [Answer::Durable { unique: false }, Answer::Repeated] {
         assert!(matches!(by_probes(&[THERE, doubtful]), Proposal::Human(_)));
     }
+
     assert!(
         matches!(by_probes(&[]), Proposal::Human(_)),
         "nothing proves nothing"
     );
+
     let done = proposal(RepairPolicy::ProbeAndComplete, Standing::Failed, &[THERE]);
     assert!(matches!(done, Proposal::Human(_)));
 }
@@ -67,6 +71,7 @@ fn an_unknown_answer_never_leads_to_a_repair() {
                 "{policy} {standing}"
             );
         }
+
         assert!(matches!(
             proposal(policy, Standing::Unknown, &[GONE]),
             Proposal::Human(_)
@@ -86,8 +91,10 @@ fn a_compensation_under_way_gets_no_second_one() {
     };
     assert!(matches!(propose(false, THERE), Proposal::Wait(_)));
     assert_eq!(propose(true, THERE), Proposal::NotUndone);
+
     // Nothing is left that could be undone twice.
     assert_eq!(propose(true, GONE), Proposal::Make(Repair::Compensate));
+
     let failed = proposal(
         RepairPolicy::Compensate,
         Standing::CompensationFailed,
@@ -99,6 +106,7 @@ fn a_compensation_under_way_gets_no_second_one() {
 #[test]
 fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
     use State::{CompensationFailed, Done, Failed, Made, Unknown};
+
     let failed = || Effect::Failed("exit 1".to_owned());
     let unknown = || Effect::Unknown("killed".to_owned());
     let end = Standing::Failed;
@@ -290,6 +298,7 @@ fn a_saga_is_overdue_after_its_deadline_and_the_settle_time() {
     };
     assert_eq!(definition.overdue(&with(4), now), None);
     assert!(definition.overdue(&with(6), now).is_some());
+
     let ended = Saga {
         state: Some("FAILED".to_owned()),
         ..with(60)

@@ -67,10 +67,12 @@ pub(super) fn all(failures: Vec<Error>) -> Error {
     let Some(first) = failures.next() else {
         return Error::bug("no server was tried");
     };
+
     let others: Vec<Error> = failures.collect();
     if others.is_empty() {
         return first;
     }
+
     let messages: Vec<_> = std::iter::once(&first)
         .chain(&others)
         .map(Error::with_causes)
@@ -80,11 +82,13 @@ pub(super) fn all(failures: Vec<Error>) -> Error {
         .iter()
         .chain(others.iter().flat_map(Error::hints));
     let mut shown: Vec<&String> = Vec::new();
+
     for hint in hints {
         if !shown.contains(&hint) {
             shown.push(hint);
         }
     }
+
     let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
     shown.into_iter().fold(error, Error::hint)
 }
@@ -133,6 +137,7 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
     };
     let error = unavailable(target, &explained.what);
     let error = explained.hints.into_iter().fold(error, Error::hint);
+
     // Keep only the inner error, because the outer one repeats its text.
     match cause {
         SqlxError::Database(cause) => error.because(anyhow::Error::msg(cause.message().to_owned())),
@@ -277,6 +282,7 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
         (host, port) if host == port => format!("check the host and port, which came from {host}"),
         (host, port) => format!("check the host and port, which came from {host} and {port}"),
     };
+
     match (error.kind(), &host.value) {
         (ErrorKind::InvalidData, _) => from_tls(target, &error.to_string()),
         (ErrorKind::NotFound, Host::Socket(folder)) => {
@@ -318,6 +324,7 @@ fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explana
     } else {
         "DNS"
     };
+
     explained
         .hint(format!(
             "create a new certificate in the server's data directory: `openssl req -x509 -key \
@@ -340,6 +347,7 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         ))
         .hint("enable TLS on the server; a weaker sslmode would send everything unencrypted");
     }
+
     if message.contains("UnsupportedCertVersion") {
         let Server { host, port, .. } = &target.server;
         let tunnel = format!(
@@ -349,21 +357,25 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
         );
         let explained =
             explanation("the server has an X.509 version 1 certificate, which is not supported");
+
         return better_certificate(target, explained).hint(format!(
             "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and \
              connect to localhost, port 6543, with sslmode=disable"
         ));
     }
+
     if message.contains("CaUsedAsEndEntity") {
         let explained = explanation(
             "the server presented a CA certificate, which is not valid as a server certificate",
         );
         return better_certificate(target, explained);
     }
+
     if message.contains("UnknownIssuer") {
         return explanation("the server's certificate is not signed by a trusted authority")
             .hint("set sslrootcert to the certificate of the CA that signed it");
     }
+
     if message.contains("not valid for name") || message.contains("NotValidForName") {
         let explained = explanation(format!(
             "the server's certificate is not valid for {}",
@@ -373,12 +385,15 @@ fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
             "use the host name from the certificate; if it resolves to another address, also set \
              hostaddr",
         );
+
         return better_certificate(target, explained);
     }
+
     if message.contains("xpired") || message.contains("NotValidYet") {
         return explanation("the server's certificate has expired or is not yet valid")
             .hint("renew it, or check this machine's clock");
     }
+
     explanation("the TLS handshake failed")
         .hint("check the certificates on both sides and the server's log")
 }

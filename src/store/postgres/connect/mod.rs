@@ -56,6 +56,7 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         .extra_float_digits(None)
         // It would warn of every statement that takes a second, on the user's terminal.
         .disable_statement_logging();
+
     let options = match &server.address {
         Some(address) => options.hostaddr(address.value),
         None => options,
@@ -66,6 +67,7 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         // The host is unused with a socket, but appears in logs.
         Host::Socket(folder) => options.host("localhost").socket(folder),
     };
+
     let options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
         Some(RootCertificates::File(path)) => options.ssl_root_cert(path),
         // An empty list leaves only the system's certificates.
@@ -77,6 +79,7 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
             .ssl_client_key(&key.value),
         _ => options,
     };
+
     match &target.server_options {
         Some(settings) => options.options(settings.value.iter().map(|(name, value)| (name, value))),
         None => options,
@@ -113,6 +116,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     if target.shuffled.value {
         shuffle(&mut servers);
     }
+
     let wanted = &target.wanted;
     let mut failures = Vec::new();
     let mut spare = None;
@@ -144,6 +148,7 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
             Err(ConnectFailure::Away(error)) => failures.push(error),
         }
     }
+
     spare.ok_or_else(|| failure::all(failures))
 }
 
@@ -166,6 +171,7 @@ async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, Connec
     if target.shuffled.value {
         shuffle(&mut places);
     }
+
     let mut last = None;
     for target in places {
         last = Some(
@@ -179,6 +185,7 @@ async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, Connec
             },
         );
     }
+
     Err(last.unwrap_or_else(silent))
 }
 
@@ -192,6 +199,7 @@ async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
     if let Ok(address) = name.parse::<IpAddr>() {
         return Ok(vec![target.clone().at(address)]);
     }
+
     let found = tokio::net::lookup_host((name.as_str(), server.port.value)).await?;
     Ok(found
         .map(|address| target.clone().at(address.ip()))
@@ -234,12 +242,14 @@ async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole>
     let answer = tokio::time::timeout(limit, ask)
         .await
         .map_err(|_| failure::silent(&opened.target, limit))?;
+
     let read = |row: sqlx::postgres::PgRow| {
         Ok(ServerRole {
             standby: row.try_get("standby")?,
             read_only: row.try_get("read_only")?,
         })
     };
+
     answer
         .and_then(read)
         .map_err(|error| super::failure::failure("check whether the server is the primary", error))

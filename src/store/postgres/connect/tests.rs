@@ -31,6 +31,7 @@ async fn failure_of(url: &str, limit: Duration) -> Error {
         "{error}"
     );
     assert!(!error.hints().is_empty(), "{error}");
+
     let told = format!(
         "{error} {:?} {:?}",
         error.source().map(ToString::to_string),
@@ -67,6 +68,7 @@ fn error_response(sqlstate: &str, message: &str) -> Vec<u8> {
         body.extend(value.as_bytes());
         body.push(0);
     }
+
     body.push(0);
     let mut response = vec![b'E'];
     response.extend(u32::try_from(body.len() + 4).unwrap().to_be_bytes());
@@ -188,9 +190,11 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
         .local_addr()
         .unwrap()
         .port();
+
     let web = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;
     let plain = answering(b"N".to_vec()).await;
     let silent = answering(Vec::new()).await;
+
     for (url, expected) in [
         (
             format!("postgres://127.0.0.1:{free}/x"),
@@ -217,6 +221,7 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
         assert_eq!(error.status(), ExitStatus::Unavailable);
         assert!(error.to_string().contains(expected), "{error}");
     }
+
     let begun = std::time::Instant::now();
     let url = format!("postgres://127.0.0.1:{silent}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_millis(200)).await;
@@ -240,6 +245,7 @@ fn sqlx_gets_the_target_and_nothing_else() {
     assert_eq!(options.get_application_name(), Some(APPLICATION_NAME));
     assert!(matches!(options.get_ssl_mode(), PgSslMode::Prefer));
     assert_eq!(options.get_options(), Some(r"-c search_path=a,\ b"));
+
     let debug = format!("{options:?}");
     assert!(
         debug.contains("statement_cache_capacity: 0") && debug.contains("extra_float_digits: None"),
@@ -251,6 +257,7 @@ fn sqlx_gets_the_target_and_nothing_else() {
 #[test]
 fn the_process_s_own_variables_do_not_count() {
     const CHILD: &str = "WHIZBANG_TEST_CHILD";
+
     if std::env::var_os(CHILD).is_some() {
         let debug = format!("{:?}", options(&target("postgres://")));
         assert!(!debug.contains("evil"), "{debug}");
@@ -260,6 +267,7 @@ fn the_process_s_own_variables_do_not_count() {
         );
         return;
     }
+
     let names = [
         "PGHOST",
         "PGHOSTADDR",
@@ -269,6 +277,7 @@ fn the_process_s_own_variables_do_not_count() {
         "PGAPPNAME",
         "PGSSLROOTCERT",
     ];
+
     let output = std::process::Command::new(std::env::current_exe().unwrap())
         .args([
             "--exact",

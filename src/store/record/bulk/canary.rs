@@ -85,6 +85,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
         }
     })
     .await?;
+
     let mut chosen: Vec<i32> = Vec::new();
     let most = by_signature.values().map(Vec::len).max().unwrap_or(0);
     for nth in 0..most {
@@ -94,6 +95,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
                 .filter_map(|ordinals| ordinals.get(nth).copied()),
         );
     }
+
     chosen.truncate(count);
     chosen.sort_unstable();
     let found = chosen.len();

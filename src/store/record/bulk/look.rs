@@ -154,6 +154,7 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
                 oldest_at: at,
                 newest_at: at,
             });
+
             let found = match error_text {
                 Some(text) => {
                     let found = signature(&text);
@@ -171,10 +172,12 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
             };
             *seen.signatures.entry(found).or_default() += 1;
             before.truncate(RECENT_ERRORS - 1);
+
             before.push_front((hash, found));
         },
     )
     .await?;
+
     Ok(seen)
 }
 
@@ -204,6 +207,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         | Members::Tails(..)
         | Members::DoneBy { .. } => return Ok(None),
     };
+
     let look = letters
         .bind(tx, LOOK_DEAD_LETTERS)
         .await?
@@ -235,5 +239,6 @@ pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Clai
     let next = of_one
         .last()
         .map_or(from, |last| last.ordinal.saturating_add(1));
+
     Ok((Claim::of(of_one), next))
 }

@@ -237,6 +237,7 @@ impl Claim {
             .iter()
             .map(|member| (member.ordinal, member.id))
             .unzip();
+
         Self {
             ordinals,
             ids,
@@ -290,6 +291,7 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
                 (false, false) => (CHOOSE_IDS, None),
             };
             let mut first = if order.is_some() { i32::MIN } else { 0 };
+
             for portion in ids.chunks(PORTION) {
                 let note = statement(note)
                     .bind(operation)
@@ -298,13 +300,16 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
                 tx.execute("record the ids", note).await?;
                 first = first.saturating_add(i32::try_from(portion.len()).unwrap_or(i32::MAX));
             }
+
             let Some(order) = order else {
                 return Ok(ids.len() as u64);
             };
+
             statement(order).bind(operation)
         }
         members => selection(tx, operation, members, action).await?,
     };
+
     tx.execute("select the items", choose).await
 }
 
@@ -314,6 +319,7 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
     if let Members::Ids(ids) = members {
         return Ok(vec![Claim::named(ids)]);
     }
+
     // Every selection is an INSERT .. SELECT with the same leading columns.
     let select = selection(tx, Uuid::nil(), members, action)
         .await?
@@ -322,6 +328,7 @@ pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> 
     let take = |Match(member)| found.push(member);
     tx.each("select the items", select, take).await?;
     found.sort_unstable_by_key(|member| member.ordinal);
+
     Ok(found
         .chunk_by(|one, next| one.work_table == next.work_table)
         .map(Claim::of)
@@ -339,6 +346,7 @@ impl FromRow<'_, PgRow> for Match {
             .or_else(|_| row.try_get::<i64, _>(1).map(|wide| wide as i32))?;
         let id = row.try_get(2)?;
         let is_work_row = row.len() == 6 && row.try_get::<Option<Uuid>, _>(4)? == Some(id);
+
         Ok(Self(Member {
             ordinal,
             id,
@@ -369,6 +377,7 @@ pub async fn keep_members(
             )
         })
         .unzip();
+
     let drop = statement(DROP_OTHERS)
         .bind(tx.operation_id())
         .bind(ids)
@@ -457,6 +466,7 @@ impl Store {
         self.transact(request, Mode::Apply, async |tx| {
             let operation = tx.operation_id();
             let doing = "claim the next items";
+
             // Before claiming, wait for any session that is ending the operation.
             let share = statement(SHARE).bind(operation);
             let claim = statement(CLAIM)
@@ -469,6 +479,7 @@ impl Store {
             let Some(first) = claimed.first().map(|one| one.first) else {
                 return Ok(None);
             };
+
             let of_one = of_one_table(&claimed, |one| one.work_table.as_deref());
             let next = match of_one.last().and_then(|last| last.ordinal) {
                 Some(last) if of_one.len() < claimed.len() => last.saturating_add(1),
@@ -486,20 +497,24 @@ impl Store {
             let Some(&number) = claim.ordinals.first() else {
                 return Ok(Some(Chunk { tally: None, next }));
             };
+
             tx.begin_chunk(number);
             reserve::give_back_claimed(tx, &claim.ordinals).await?;
             let outcomes = work(tx, &claim).await?;
             if outcomes.len() != claim.ids.len() {
                 return Err(Error::bug("an item is missing from the chunk's results"));
             }
+
             let settled = claim.ordinals.into_iter().zip(outcomes);
             let (ordinals, outcomes): (Vec<i32>, Vec<Outcome>) = settled
                 .filter(|(_, outcome)| outcome.result != ItemResult::Pending)
                 .unzip();
+
             if ordinals.is_empty() {
                 tx.keep_nothing();
                 return Ok(Some(Chunk { tally: None, next }));
             }
+
             let tally = settle(tx, by, &ordinals, &outcomes).await?;
             Ok(Some(Chunk {
                 tally: Some(tally),
@@ -520,9 +535,11 @@ impl Store {
             tx.execute("wait for chunks in progress", stop).await?;
             lock_operation(tx).await?;
             repairs::require_no_effect(tx, request).await?;
+
             let cancel = statement(CANCEL).bind(tx.operation_id());
             tx.execute("cancel the remaining items", cancel).await?;
             append_audit(tx, by).await?;
+
             let operation = tx.operation_id();
             standing::totals(tx, operation)
                 .await?
@@ -548,6 +565,7 @@ pub(in crate::store) async fn settle(
             .count();
         i32::try_from(count).unwrap_or(i32::MAX)
     };
+
     let operation = tx.operation_id();
     let doing = "record the totals";
     let take_out = statement(TAKE_OUT)
@@ -555,6 +573,7 @@ pub(in crate::store) async fn settle(
         .bind(ordinals)
         .bind(ordinals.first().copied().unwrap_or_default())
         .bind(ordinals.last().copied().unwrap_or_default());
+
     // This statement locks the operation's row until the commit, so it comes late.
     let end = statement(END_CHUNK)
         .bind(operation)
@@ -566,6 +585,7 @@ pub(in crate::store) async fn settle(
     let Some(totals) = totals.first() else {
         return Err(has_ended(operation));
     };
+
     append_audit(tx, by).await?;
     Ok(totals.tally())
 }
@@ -598,6 +618,7 @@ pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &Attribut
         .bind(tx.chunk())
         .bind(Json(by.record.clone()));
     let appended = tx.raw_rows("write the audit record", append).await;
+
     appended
         .map(drop)
         .map_err(|error| operations::audit_failure(tx, error))

@@ -37,5 +37,6 @@ pub async fn count_no_ops(tx: &mut ReadTx<'_>, members: &Members) -> Result<NoOp
         .no_ops()
         .iter()
         .map(|&state| (state, total_of(state)));
+
     Ok(NoOpCounts(totals.filter(|&(_, total)| total > 0).collect()))
 }

@@ -62,6 +62,7 @@ impl Store {
             };
             let portion = self.transact(request, Mode::Apply, reserve).await?;
             held += portion.held;
+
             match portion.last {
                 Some(last) => from = last.saturating_add(1),
                 None => return Ok(held),
@@ -105,10 +106,12 @@ async fn audit_count(
     if count == 0 {
         return Ok(());
     }
+
     let mut by = by.clone();
     if let Some(fields) = by.record.as_object_mut() {
         fields.insert(what.to_owned(), json!(count));
     }
+
     tx.begin_chunk(NO_ITEMS);
     append_audit(tx, &by).await
 }

@@ -133,6 +133,7 @@ impl Operation {
             pending,
             ..
         } = *self;
+
         Totals {
             done,
             skipped,

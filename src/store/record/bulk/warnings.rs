@@ -64,8 +64,10 @@ pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
             Next::GivenUp | Next::Done => continue,
             next => next.shown(),
         };
+
         *found.entry(what).or_default() += span.count;
     }
+
     found
         .into_iter()
         .map(|(what, count)| (what.to_owned(), count))
@@ -92,6 +94,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
             ));
         }
     }
+
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
         let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
@@ -107,5 +110,6 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
             ));
         }
     }
+
     Ok(warnings)
 }

@@ -117,6 +117,7 @@ impl Status {
                 .iter()
                 .find(|migration| migration.state == state)
         };
+
         if let Some(unknown) = first(State::Unknown) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator was applied by a newer version of \
@@ -125,6 +126,7 @@ impl Status {
             ))
             .hint("upgrade whizbang"));
         }
+
         if let Some(changed) = first(State::Changed) {
             return Err(Error::schema(format!(
                 "migration {} of schema whizbang_operator differs from the one in this version of \
@@ -135,6 +137,7 @@ impl Status {
                 "use the whizbang version that applied it, or find out who edited the migration",
             ));
         }
+
         Ok(())
     }
 }
@@ -156,6 +159,7 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
             .await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
+
     let mut migrations: Vec<Migration> = operator()
         .iter()
         .map(|migration| {
@@ -167,6 +171,7 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
                 }
                 Some(_) => State::Changed,
             };
+
             Migration {
                 version: migration.version,
                 description: migration.description.to_string(),
@@ -175,12 +180,14 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
             }
         })
         .collect();
+
     migrations.extend(applied.into_values().map(|applied| Migration {
         version: applied.version,
         description: applied.description,
         state: State::Unknown,
         applied_at: Some(applied.installed_on),
     }));
+
     migrations.sort_by_key(|migration| migration.version);
     Ok(Status {
         schema_exists: found.schema_exists,
@@ -215,6 +222,7 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
         .map_err(|error| failure(doing, error))?;
     lock(&mut transaction).await?;
     create_operator(&mut transaction, false).await?;
+
     transaction
         .commit()
         .await
@@ -256,6 +264,7 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
         // Even IF NOT EXISTS requires the privilege to create the schema.
         run(connection, doing, CREATE_SCHEMA).await?;
     }
+
     run(connection, doing, ENTER).await?;
     operator()
         .run_direct(None, connection, false)
@@ -276,9 +285,11 @@ async fn make_whizbang(
         .execute(&mut *connection)
         .await
         .map_err(|error| failure(&doing, error))?;
+
     if from.is_none() && schema != "public" {
         run(connection, &doing, CREATE_SERVICE).await?;
     }
+
     run(connection, &doing, ENTER_SERVICE).await?;
     apply_files(connection, from, Shape::NEWEST).await
 }
@@ -313,6 +324,7 @@ impl Store {
             search_path,
         };
         self.require_full_view()?;
+
         // The connection may have timed out at the prompt. Beginning a transaction replaces it.
         self.read_bare(async |_| Ok(())).await?;
         let connection = self.connection().await?;
@@ -324,6 +336,7 @@ impl Store {
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
+
         let queue = session::settings(&capabilities, limits);
         let mut tx = ReadTx {
             bounds: Bounds::default(),
@@ -337,6 +350,7 @@ impl Store {
             broken: false,
         };
         tx.flush("begin a transaction").await?;
+
         let status = status(&mut tx).await?;
         status.require_known()?;
         let stand_alone = if with_service {
@@ -353,6 +367,7 @@ impl Store {
         };
         let refused = settled.tally().done == 0;
         let nowhere_to_record = refused && status.pending().next().is_some();
+
         if settled.outcomes.is_empty() || nowhere_to_record {
             let ended = transaction
                 .rollback()
@@ -361,6 +376,7 @@ impl Store {
             progress.closed();
             return ended.map(|()| settled);
         }
+
         let service = stand_alone
             .as_ref()
             .map(|made| made.schema.as_str())
@@ -388,13 +404,16 @@ impl Store {
             broken: false,
         };
         read.flush("begin a transaction").await?;
+
         let mut tx = AuditedTx::of(read, request, Mode::Apply);
         operations::start(&mut tx, request).await?;
         let state = if refused { "refused" } else { "settled" };
         operations::settle(&mut tx, &settled.outcomes, state, None).await?;
+
         let xid = operations::transaction_id(&mut tx).await?;
         operations::append_audit(&mut tx).await?;
         progress.committing();
+
         if let Err(error) = transaction.commit().await {
             let (error, in_doubt) = commit_failure(error);
             return Err(if in_doubt {
@@ -403,6 +422,7 @@ impl Store {
                 error
             });
         }
+
         progress.closed();
         Ok(settled)
     }
@@ -421,6 +441,7 @@ async fn migrate_in(
             Task::Nothing | Task::Refuse { .. } => {}
         }
     }
+
     let mut outcomes: Vec<Outcome> = stand_alone
         .and_then(|made| made.outcome(true))
         .into_iter()
@@ -429,6 +450,7 @@ async fn migrate_in(
     if !refused && !pending.is_empty() {
         create_operator(connection, status.schema_exists).await?;
     }
+
     outcomes.extend(pending.into_iter().map(|migration| {
         let applied = done(item_name(migration), "applied");
         if refused {
@@ -442,6 +464,7 @@ async fn migrate_in(
             applied
         }
     }));
+
     Ok(outcomes)
 }
 

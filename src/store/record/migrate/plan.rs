@@ -29,6 +29,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         .map(|migration| migration.version)
         .collect();
     let mut text = format!("-- Migrations of whizbang {}.\n", env!("CARGO_PKG_VERSION"));
+
     let service = match stand_alone.map(|wanted| (&wanted.task, quoted(&wanted.schema))) {
         None | Some((Task::Nothing, _)) => None,
         Some((Task::Create, schema)) => Some((
@@ -51,19 +52,23 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             ));
         }
     };
+
     if pending.is_empty() && service.is_none() {
         text.push_str("-- Schema whizbang_operator is up to date: nothing to do.\n");
         return Ok(text);
     }
+
     text.push_str("-- Run it with: psql -v ON_ERROR_STOP=1 -f FILE\n\nBEGIN;\n\n");
     text.push_str(sql!("record/migrate/lock.sql").trim_end());
     text.push_str(";\n");
+
     if let Some((from, enter)) = service {
         let _ = write!(text, "\n{enter}");
         for (name, sql) in whizbang_schema::files_between(from, Shape::NEWEST) {
             let _ = write!(text, "\n-- {name}\n\n{}\n", sql.trim_end());
         }
     }
+
     if !pending.is_empty() {
         if !status.schema_exists {
             let _ = write!(
@@ -72,9 +77,11 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
                 sql!("record/migrate/create_schema.sql").trim_end()
             );
         }
+
         text.push_str("\nSET LOCAL search_path = whizbang_operator, pg_temp;\n\n");
         text.push_str(sql!("record/migrate/bookkeeping.sql"));
     }
+
     for migration in operator()
         .iter()
         .filter(|migration| pending.contains(&migration.version))
@@ -84,6 +91,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             .iter()
             .map(|byte| format!("{byte:02x}"))
             .collect();
+
         let _ = write!(
             text,
             "\n-- Migration {} ({})\n\n{}\n\n\
@@ -96,6 +104,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             migration.description.replace('\'', "''"),
         );
     }
+
     text.push_str("\nCOMMIT;\n");
     debug_assert!(
         status
@@ -103,5 +112,6 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
             .iter()
             .all(|migration| migration.state != State::Unknown)
     );
+
     Ok(text)
 }

@@ -69,6 +69,7 @@ pub async fn stand_alone(
     } else {
         task(tx, status).await?
     };
+
     Ok(StandAlone { schema, task })
 }
 
@@ -86,10 +87,12 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     let Some(SchemaMark { mark }) = marked else {
         return Ok(refuse_foreign_tables(&status.whizbang_tables));
     };
+
     let refuse = |code, why: &str| Task::Refuse {
         code,
         why: why.to_owned(),
     };
+
     Ok(match Shape::marked(&mark) {
         None => refuse(
             "newer-schema",
@@ -158,6 +161,7 @@ impl StandAlone {
                 format!("upgraded {}, keeping its data", upgrade_phrase(*from)),
             ),
         };
+
         Some(Outcome {
             named: format!("whizbang schema {}", self.schema),
             target: None,

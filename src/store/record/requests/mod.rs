@@ -89,6 +89,7 @@ impl Runners {
             (0, Some(at)) => format!("no runner is alive (last seen {})", at.ago(now)),
             (alive, _) => counted(alive, "runner is alive", "runners are alive"),
         };
+
         match self.waiting {
             0 => runners,
             waiting => {
@@ -224,6 +225,7 @@ impl Store {
             .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
             .bind(running)
             .bind(i32::try_from(room).unwrap_or_default());
+
         self.unaudited("poll for requests", poll).await
     }
 
@@ -270,6 +272,7 @@ impl Store {
             tx.control(doing, "COMMIT").await.map(|()| rows)
         };
         let written = write.await;
+
         match written {
             Ok(_) => self.progress().closed(),
             // The first error is the one to report.

@@ -81,6 +81,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         unread_dead: Vec::new(),
         not_searched: Vec::new(),
     };
+
     // The id is almost always a message id, in which case one batch fetches everything.
     let [event, deduplication, receptors, runs, unsearched] = other_tables::ask(tx, &[id, id]);
     let questions = [
@@ -100,6 +101,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     );
     let message_id = message_of(tx, id, &trace, &unreadable).await?;
     trace.message_id = message_id;
+
     if message_id == id {
         add_work(
             &mut trace,
@@ -108,6 +110,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     } else {
         work(tx, &mut trace, &[message_id]).await?;
     }
+
     // Operations on dead letters and the event of a projection have other ids, so they need another
     // query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
@@ -115,6 +118,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     } else {
         other_tables::search(tx, &mut trace, id).await?;
     }
+
     let projections = projections(tx, &trace).await?;
     if !projections.is_empty() {
         work(tx, &mut trace, &projections).await?;
@@ -122,11 +126,13 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         let ids = [message_id].into_iter().chain(projections).collect();
         other_tables::of_messages(tx, &mut trace, ids).await?;
     }
+
     cursors(tx, &mut trace).await?;
     schedule(tx, &mut trace).await?;
     if trace.work.iter().any(|row| row.instance_id.is_some()) {
         trace.live = instances::live(tx).await?;
     }
+
     Ok(trace)
 }
 
@@ -144,9 +150,11 @@ async fn message_of(
     {
         return Ok(dead.letter.source_id);
     }
+
     if !unreadable.contains(&id) {
         return Ok(id);
     }
+
     let find = statement(RESOLVE).bind(id);
     let message: Vec<Uuid> = tx.ids("find the dead letter", find).await?;
     Ok(message.first().copied().unwrap_or(id))
@@ -197,6 +205,7 @@ fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) 
         odd.iter()
             .map(|odd| format!("dead letter {} could not be read: {}", odd.id, odd.why)),
     );
+
     odd.iter().map(|odd| odd.id).collect()
 }
 
@@ -209,6 +218,7 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
     else {
         return Ok(Vec::new());
     };
+
     let doing = "find the event's projections";
     let stream = event.stream_id;
     let id = event.event_id;
@@ -218,6 +228,7 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
         let find = statement(PROJECTION_DEAD_LETTERS).bind(stream).bind(id);
         ids.extend(tx.ids::<Vec<_>>(doing, find).await?);
     }
+
     Ok(ids.into_iter().collect())
 }
 
@@ -228,6 +239,7 @@ async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     if !tx.capabilities().table("wh_perspective_cursors") {
         return Ok(());
     }
+
     let is_event = trace
         .event
         .as_ref()
@@ -259,6 +271,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
             .iter()
             .find_map(|row| row.at_most_once.as_deref())
     });
+
     let id = trace
         .runs
         .first()
@@ -267,6 +280,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else {
         return Ok(());
     };
+
     let find = statement(SCHEDULE).bind(id);
     trace.schedule = tx.optional("find the schedule", find).await?;
     Ok(())
@@ -301,6 +315,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
             stored,
         }));
     }
+
     if let Some(event) = trace.event.as_ref().filter(|event| event.has_body) {
         let stored = bodies::of_event(tx, event.event_id).await?;
         return Ok(stored.map(|stored| FoundBody {
@@ -308,6 +323,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
             stored,
         }));
     }
+
     let newest = trace
         .dead
         .iter()
@@ -315,6 +331,7 @@ pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Fo
     let Some(newest) = newest.map(|row| row.letter.dead_letter_id) else {
         return Ok(None);
     };
+
     let mut envelopes = incarnations::envelopes(tx, &[newest]).await?;
     Ok(envelopes.remove(&newest).map(|stored| FoundBody {
         place: "dead letter",

@@ -66,6 +66,7 @@ pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
         })
         .bind(ids)
     };
+
     [
         of("wh_event_store", EVENT),
         of("wh_message_deduplication", DEDUPLICATION),
@@ -128,6 +129,7 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
             "whizbang operations are not shown because this role is not allowed to read them";
         trace.not_searched.push(note.to_owned());
     }
+
     trace
         .receptors
         .sort_by_key(|run| (run.started_at.is_none(), run.started_at));
@@ -144,6 +146,7 @@ pub(super) async fn of_messages(
     if !tx.capabilities().operations_readable {
         return Ok(());
     }
+
     let dead: Vec<Uuid> = trace
         .dead
         .iter()
@@ -157,6 +160,7 @@ pub(super) async fn of_messages(
         .await?
         .into_iter()
         .for_each(|row| add(trace, row));
+
     // Two searches may find the same operation.
     trace
         .operations
@@ -164,6 +168,7 @@ pub(super) async fn of_messages(
     trace
         .operations
         .dedup_by_key(|item| (item.operation_id, item.ordinal));
+
     Ok(())
 }
 
@@ -175,6 +180,7 @@ fn add(trace: &mut MessageTrace, row: TraceRow) {
         ));
         return;
     }
+
     match (row.source.as_str(), row.id, row.started_at) {
         ("event", Some(event_id), Some(created_at)) => {
             trace.event = Some(StoredEvent {

@@ -86,6 +86,7 @@ pub async fn of(
                     .push("its messages, because its id is not a stream id".to_owned());
                 return Ok(found);
             };
+
             (vec![stream], None, None)
         }
         Messages::Metadata(path) => {
@@ -97,15 +98,18 @@ pub async fn of(
                 value: saga.saga_id.clone(),
             };
             let matches = streams::matching(tx, &[clause], None, MOST).await?;
+
             if matches.more {
                 found.whole = false;
                 found
                     .left_out
                     .push(format!("messages beyond the first {MOST}"));
             }
+
             found
                 .left_out
                 .push("events in streams that no longer have a matching message".to_owned());
+
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
             streams.dedup();
@@ -115,6 +119,7 @@ pub async fn of(
     if streams.is_empty() {
         return Ok(found);
     }
+
     let mut with_items = streams.clone();
     if *messages == Messages::Items {
         let limit = if items == Items::All {
@@ -126,14 +131,17 @@ pub async fn of(
         let more = tables
             .streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble)
             .await?;
+
         if more.len() as i64 > limit {
             found.whole = false;
             found
                 .left_out
                 .push(format!("messages for items beyond the first {limit}"));
         }
+
         with_items.extend(more.into_iter().take(limit as usize));
     }
+
     found.entries = streams::timeline(tx, &with_items, ids.as_deref(), None, MOST + 1).await?;
     if found.entries.len() as i64 > MOST {
         found.entries.truncate(MOST as usize);
@@ -142,6 +150,7 @@ pub async fn of(
             "work rows and dead letters beyond the first {MOST}"
         ));
     }
+
     if tx.capabilities().table("wh_event_store") {
         let of = |sql: Query| statement(sql).bind(streams).bind(MOST + 1);
         let events = match path {
@@ -149,6 +158,7 @@ pub async fn of(
             Some(path) => of(EVENTS_WITH).bind(path).bind(saga.saga_id.clone()),
         };
         found.events = tx.rows("read the saga's events", events).await?;
+
         if found.events.len() as i64 > MOST {
             found.events.truncate(MOST as usize);
             found
@@ -156,5 +166,6 @@ pub async fn of(
                 .push(format!("events older than the newest {MOST}"));
         }
     }
+
     Ok(found)
 }

@@ -71,6 +71,7 @@ pub async fn each(
         limit: i64::MAX,
         timeout: definition.timeout,
     };
+
     configured::each(tx, &doing(definition), query, |row| {
         match read(definition, row) {
             Ok(saga) => take(saga),
@@ -78,6 +79,7 @@ pub async fn each(
         }
     })
     .await?;
+
     nameless.map_or(Ok(()), Err)
 }
 
@@ -94,6 +96,7 @@ pub async fn find(
     if ids.is_empty() {
         return Ok(Vec::new());
     }
+
     let query = ConfiguredQuery {
         sql: &within(wrapper, &sql),
         arguments: &[&json!(ids).to_string()],
@@ -101,6 +104,7 @@ pub async fn find(
         timeout: definition.timeout,
     };
     let rows = configured::rows(tx, &doing, query).await?;
+
     rows.into_iter().map(|row| read(definition, row)).collect()
 }
 
@@ -146,6 +150,7 @@ async fn apart<T>(
         "SAVEPOINT within; SET LOCAL transaction_read_only = on",
     )
     .await?;
+
     let found = query(tx).await;
     match found {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
@@ -166,6 +171,7 @@ pub async fn steps(
     let Some(sql) = &definition.steps else {
         return Ok(None);
     };
+
     let arguments = &[saga_id];
     let query = ConfiguredQuery {
         sql,
@@ -173,6 +179,7 @@ pub async fn steps(
         limit: MOST_STEPS,
         timeout: definition.timeout,
     };
+
     let rows =
         configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
     let nameless = || {
@@ -182,6 +189,7 @@ pub async fn steps(
         ))
         .hint("give the step column an alias, as in `SELECT name AS step, ..`")
     };
+
     rows.into_iter()
         .map(|row| Step::read(row).ok_or_else(nameless))
         .collect::<Result<_>>()
@@ -220,9 +228,11 @@ pub async fn ask(
             .map(parse_flag)
             .transpose()
     };
+
     if !row.contains_key("durable") {
         return unknown("its row has no durable column".to_owned());
     }
+
     match (flag("durable"), flag("unique")) {
         (Ok(durable), Ok(unique)) => Ok((Answer::of(durable, unique), Some(json!(row)))),
         (Err(wrong), _) | (_, Err(wrong)) => unknown(wrong),
@@ -235,6 +245,7 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
     struct Type {
         name: String,
     }
+
     let sql = within(ID_TYPE, query);
     Ok(tx
         .row::<Type>(doing, Statement::configured(sql))
@@ -261,6 +272,7 @@ fn read(definition: &Definition, row: Row) -> Result<Saga> {
         progress: progress.or(saga.progress),
         ..saga
     });
+
     saga.ok_or_else(|| {
         Error::config(format!(
             "the saga.{} query has no saga_id column",

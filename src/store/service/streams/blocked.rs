@@ -173,6 +173,7 @@ pub async fn blocked(
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
         parts::narrow(tx, Part::Scheduled).await;
     }
+
     let outbox_cut = parts::cut(tx, Part::Scheduled);
     let cut = |table: WorkTable| outbox_cut.filter(|_| table == WorkTable::Outbox);
     let tables = WorkTable::ALL.into_iter();
@@ -187,6 +188,7 @@ pub async fn blocked(
             cut: cut(table),
         })
         .collect();
+
     // Put the quick searches first in the batch, because the timeout applies to everything after
     // it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches
@@ -203,6 +205,7 @@ pub async fn blocked(
             .collect(),
     )
     .await;
+
     let mut found = BlockedLanes::default();
     let mut places = Vec::new();
     let mut streams = Vec::new();
@@ -221,18 +224,21 @@ pub async fn blocked(
             },
             partial: gap.is_some() || search.cut.is_some(),
         });
+
         if let Some(line) = lines.first().filter(|line| line.grouped > 0) {
             found.grouped = HeldBack {
                 count: line.grouped,
                 first: line.first_grouped,
             };
         }
+
         found.surveys.insert(table, survey);
         found.gaps.extend(gap);
         let stream_ids = lines.iter_mut().find_map(|line| line.stream_ids.take());
         let stuck_ids = lines.iter_mut().find_map(|line| line.stuck_ids.take());
         streams.push((survey.streams.all, stream_ids.unwrap_or_default()));
         stuck.push((survey.streams.stuck, stuck_ids.unwrap_or_default()));
+
         places.extend(lines.into_iter().filter_map(|line| {
             Some(Place {
                 since: line.since?,
@@ -243,6 +249,7 @@ pub async fn blocked(
             })
         }));
     }
+
     let (all, more) = distinct_streams(&streams);
     let (stuck, more_stuck) = distinct_streams(&stuck);
     found.streams = Streams {
@@ -252,6 +259,7 @@ pub async fn blocked(
     };
     places.sort_unstable();
     places.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+
     let count_outbox = tx.capabilities().outbox_stream_index() || filter.count_followers;
     found.lanes = complete(tx, places, count_outbox).await?;
     count_followers(tx, &mut found.lanes, count_outbox, around).await?;
@@ -272,6 +280,7 @@ fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
         .iter()
         .all(|(streams, ids)| count(ids.len()) == *streams);
     let are_several = tables.iter().filter(|(streams, _)| *streams > 0).count() > 1;
+
     (most.max(count(ids.len())), are_several && !are_whole)
 }
 
@@ -323,6 +332,7 @@ impl Search<'_> {
                 .is_none()
                 .then_some("no index covers them")
         };
+
         let gap = why.map(|why| {
             let longer = command!("stream blocked --scan-limit 30s");
             format!(
@@ -330,6 +340,7 @@ impl Search<'_> {
                 self.hidden()
             )
         });
+
         let [lines] = tx.batch(SEARCHING, [self.ask(false)]).await?;
         Ok((read(SEARCHING, &lines)?, gap))
     }
@@ -368,6 +379,7 @@ impl Search<'_> {
             .bind(self.filter.streams.clone())
             .bind(thorough)
             .up_to(self.cut);
+
         match self.table {
             WorkTable::Outbox => find
                 .bind(self.filter.stalled)
@@ -380,6 +392,7 @@ impl Search<'_> {
                         .flatten()
                         .and_then(|rank| i32::try_from(rank).ok()),
                 );
+
                 find.bind(self.around.claiming())
                     .bind(!self.around.split_inbox)
                     .bind(self.filter.stalled)
@@ -410,6 +423,7 @@ async fn complete(
         asked.extend(followed.filter_map(|table| ask_followers(table, &places)));
         tx.foresee(asked).await;
     }
+
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
         surrounded(tx, &ids, table).await?.into_iter().collect();
     let head = |place: Place| {
@@ -417,6 +431,7 @@ async fn complete(
             table: WorkTable::from_wh_name(&place.table)?,
             message_id: place.head,
         };
+
         Some(Blocked {
             head: rows.remove(&key)?,
             place,
@@ -424,6 +439,7 @@ async fn complete(
             oldest_follower_at: None,
         })
     };
+
     Ok(places.into_iter().filter_map(head).collect())
 }
 
@@ -448,6 +464,7 @@ fn ask_followers<'p>(
         WorkTable::Inbox => INBOX_FOLLOWERS,
         WorkTable::Perspective => PERSPECTIVE_FOLLOWERS,
     };
+
     (!heads.is_empty()).then(|| statement(sql).bind(&heads))
 }
 
@@ -460,6 +477,7 @@ async fn count_followers(
     around: &Circumstances,
 ) -> Result<()> {
     const DOING: &str = "count the followers";
+
     for table in WorkTable::ALL {
         let blocking = |lane: &Blocked| {
             lane.row()
@@ -471,6 +489,7 @@ async fn count_followers(
         let Some(ask) = ask_followers(table, lanes.iter().map(|lane| &lane.place)) else {
             continue;
         };
+
         let [found] = tx.batch(DOING, [ask]).await?;
         let found = read::<Followers>(DOING, &found)?
             .into_iter()

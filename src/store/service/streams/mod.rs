@@ -132,6 +132,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
         .chain(ask_instances(tx))
         .chain(health::ask_all(tx, Extent::Stream(id)));
     tx.foresee(first.collect()).await;
+
     let mut look = FirstBatch::read(tx.batch(LOOKING, ask(tx, id)).await?)?;
     let [instances, idle, map] = tx.batch(LOOKING, ask_instances(tx)).await?;
     let resolved = if look.known.is_stream || !look.lanes.is_empty() {
@@ -141,6 +142,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
     };
     let subject = resolved.subject(id);
     let mut extent = Extent::Stream(id);
+
     if let Subject::Stream(stream) = subject
         && stream != id
     {
@@ -152,12 +154,15 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
                 .collect(),
         )
         .await;
+
         look = FirstBatch::read(tx.batch(LOOKING, ask(tx, stream)).await?)?;
     }
+
     let mut circumstances = around(tx, read(instances::DOING, &instances)?);
     hindrances::add_claims(&mut circumstances, &idle, &map)?;
     let checkup = health::checkup(tx, extent, &circumstances).await?;
     circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
+
     let mut examined = StreamFacts {
         resolved,
         circumstances,
@@ -165,6 +170,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
         lanes: Vec::new(),
         gaps: Vec::new(),
     };
+
     match subject {
         Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
         Subject::Stream(stream) => {
@@ -176,9 +182,11 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
             };
             examine_stream(tx, stream, look, search, &mut examined).await?;
             let asked = asked.into_iter().filter_map(|(_, row)| row.read());
+
             asked.for_each(|row| add_requested_row(&mut examined.lanes, row));
         }
     }
+
     Ok(examined)
 }
 
@@ -187,6 +195,7 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
         table: row.row.table,
         perspective: row.row.perspective_name.clone(),
     };
+
     if let Some(facts) = lanes
         .iter_mut()
         .find(|facts| facts.lane == lane && row.row.processed_at.is_none())
@@ -217,6 +226,7 @@ fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let perspective = PERSPECTIVE_LANES;
     let [known, inbox, perspective] =
         [known, inbox, perspective].map(|sql| by_stream(sql, stream).bind(false));
+
     [known, outbox, inbox, perspective]
 }
 
@@ -229,6 +239,7 @@ impl FirstBatch {
         for rows in [perspective, outbox, inbox] {
             lanes.append(&mut read(LOOKING, &rows)?);
         }
+
         Ok(Self { known, lanes })
     }
 }
@@ -240,6 +251,7 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
     if !capabilities.dead_letters() {
         return Ok(Promotion::Impossible);
     }
+
     let generation_known = any_dead_letter && capabilities.services.len() == 1;
     let generation_known = generation_known || promotion::generation(tx).await?.is_some();
     Ok(if generation_known {
@@ -347,6 +359,7 @@ async fn examine_message(
             table: row.row.table,
             perspective: row.row.perspective_name.clone(),
         };
+
         let counts = Counts {
             waiting: Some(1),
             followers: Some(0),
@@ -354,6 +367,7 @@ async fn examine_message(
             ahead: Some(0),
             ..Counts::default()
         };
+
         examined.lanes.push(LaneFacts {
             lane,
             rows: vec![row],
@@ -381,6 +395,7 @@ async fn examine_stream(
                 .bind(tx.capabilities().grouped_rows_block()),
         ));
     }
+
     if !split || look.known.large_inbox && search.asked {
         scans.push((WorkTable::Inbox, by_stream(INBOX_LANE, stream).bind(true)));
     } else if look.known.large_inbox {
@@ -390,6 +405,7 @@ async fn examine_stream(
                 .to_owned(),
         );
     }
+
     merge(&mut examined.lanes, &look.lanes);
     fetch_rows(tx, &look.lanes, examined).await?;
     occurrence::of_heads(tx, &mut examined.lanes).await?;
@@ -406,12 +422,14 @@ async fn examine_stream(
                     "searching the {table} timed out, so some of this stream's messages may be \
                      missing"
                 ));
+
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
                     let lane = Lane {
                         table,
                         perspective: None,
                     };
                     let counts = Counts::default();
+
                     examined.lanes.push(LaneFacts {
                         lane,
                         rows: Vec::new(),
@@ -422,10 +440,12 @@ async fn examine_stream(
             }
             return Ok(());
         };
+
         let found: Vec<LaneRow> = read(LOOKING, &found)?;
         merge(&mut examined.lanes, &found);
         fetch_rows(tx, &found, examined).await?;
     }
+
     occurrence::count_later(tx, stream, &mut examined.lanes).await
 }
 
@@ -462,6 +482,7 @@ fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
             oldest_follower_at: row.oldest_follower_at,
             ahead: row.ahead,
         };
+
         match lanes.iter_mut().find(|facts| facts.lane == lane) {
             None => lanes.push(LaneFacts {
                 lane,
@@ -510,6 +531,7 @@ async fn fetch_rows(
             .flat_map(|facts| &facts.rows)
             .any(|facts| facts.row.message_id == id)
     };
+
     let mut ids: Vec<Uuid> = learned
         .iter()
         .flat_map(|row| row.ids.iter().copied())
@@ -517,6 +539,7 @@ async fn fetch_rows(
         .collect();
     ids.sort_unstable();
     ids.dedup();
+
     let table = rows::only_table(learned.iter().map(|row| row.source_table.as_str()));
     for row in readable(tx, &ids, table, gaps).await? {
         let lane = Lane {
@@ -530,5 +553,6 @@ async fn fetch_rows(
             facts.rows.push(row);
         }
     }
+
     Ok(())
 }

@@ -44,6 +44,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
     let Some(facts) = occurrence(lanes) else {
         return Ok(());
     };
+
     let find = statement(OCCURRENCE)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.message_id);
@@ -55,6 +56,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
         run_error: found.run_error,
         later_occurrences: None,
     });
+
     Ok(())
 }
 
@@ -73,6 +75,7 @@ pub(super) async fn count_later(
     let Some(facts) = occurrence(lanes) else {
         return Ok(());
     };
+
     let count = statement(LATER_OCCURRENCES)
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
@@ -81,11 +84,13 @@ pub(super) async fn count_later(
         tx.row::<LaterCount>("count the later occurrences", count)
             .await,
     )?;
+
     if let Some(later) = later {
         facts
             .occurrence
             .get_or_insert_with(Occurrence::default)
             .later_occurrences = Some(later.later);
     }
+
     Ok(())
 }

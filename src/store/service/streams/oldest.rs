@@ -33,10 +33,12 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
             WorkTable::Inbox => OLDEST_INBOX,
             WorkTable::Perspective => OLDEST_PERSPECTIVE,
         };
+
         found.extend(
             tx.rows::<Waiting>("find the oldest waiting message", statement(sql))
                 .await?,
         );
     }
+
     Ok(found.into_iter().min())
 }

@@ -49,6 +49,7 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let mut resolved: Resolved = tx
         .row("find the stream", statement(RESOLVE).bind(id))
         .await?;
+
     if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
         let by_source = statement(BY_SOURCE).bind(id);
         if let Some(found) = tx
@@ -62,6 +63,7 @@ pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
             resolved.dead_letters = found.dead_letters;
         }
     }
+
     Ok(resolved)
 }
 

@@ -49,10 +49,13 @@ pub async fn surrounded(
     if ids.is_empty() {
         return Ok(Vec::new());
     }
+
     const DOING: &str = "read the rows";
+
     let [rows, several, changed, held, owners] =
         tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
     let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
+
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually
     // skipped.
     let parks = if changed.is_empty() {
@@ -66,11 +69,13 @@ pub async fn surrounded(
             facts.in_several_tables = several.contains(&facts.row.message_id);
         }
     }
+
     hindrances::add(&mut rows, &held, &owners)?;
     let scheduled = rows.iter_mut().filter_map(|(_, row)| match row {
         Decoded::Read(facts) if facts.row.scheduled_for.is_some() => Some(facts),
         _ => None,
     });
+
     for facts in scheduled {
         let park = parks.iter().find(|park| park.holds(&facts.row));
         facts.parked_by = park.map(|park| ParkedBy {
@@ -80,6 +85,7 @@ pub async fn surrounded(
             at: park.started_at,
         });
     }
+
     Ok(rows)
 }
 
@@ -95,6 +101,7 @@ pub(super) fn ask_surrounded(
         Some(WorkTable::Perspective) => ROWS_PERSPECTIVE,
         None => ROWS_OF_ANY_TABLE,
     };
+
     let several = statement(IN_SEVERAL_TABLES).bind(ids);
     let changed = parks::ask_changed(tx, ids);
     [
@@ -125,6 +132,7 @@ impl FromRow<'_, PgRow> for RowFacts {
             (false, Some(true)) => EventState::Present,
             (false, None) => EventState::None,
         };
+
         let owner = row.try_get::<Option<Uuid>, _>("owner_id")?;
         let owner = owner
             .map(|instance_id| {
@@ -135,6 +143,7 @@ impl FromRow<'_, PgRow> for RowFacts {
                 })
             })
             .transpose()?;
+
         let cursor = Cursor {
             lock_instance_id: row.try_get("lock_instance_id")?,
             lock_expiry: row.try_get("lock_expiry")?,
@@ -144,6 +153,7 @@ impl FromRow<'_, PgRow> for RowFacts {
                 .unwrap_or(false),
             rewind_flagged_at: row.try_get("rewind_flagged_at")?,
         };
+
         Ok(Self {
             row: work,
             in_several_tables: false,

@@ -97,6 +97,7 @@ impl PositionRow {
             dead_letter_id,
             ..
         } = *self;
+
         EntryKey {
             stream_id,
             table_number: place,
@@ -113,6 +114,7 @@ impl PositionRow {
             2 => WorkTable::Inbox,
             _ => WorkTable::Perspective,
         };
+
         RowKey {
             table,
             message_id: self.message_id,
@@ -142,6 +144,7 @@ pub async fn timeline(
             .bind(after.map(|(key, _)| key.dead_letter_id))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
+
     let inbox = TIMELINE_INBOX;
     let only_indexed =
         tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
@@ -151,6 +154,7 @@ pub async fn timeline(
             "outbox messages that are published or waiting to be grouped",
         );
     }
+
     let mut statements = vec![
         bind(TIMELINE_OUTBOX).bind(only_indexed),
         bind(inbox),
@@ -159,10 +163,12 @@ pub async fn timeline(
     if tx.capabilities().dead_letters() {
         statements.push(bind(TIMELINE_DEAD_LETTERS));
     }
+
     let mut placed: Vec<PositionRow> = Vec::new();
     for statement in statements {
         placed.extend(tx.rows::<PositionRow>("read the stream", statement).await?);
     }
+
     placed.sort_by_cached_key(PositionRow::key);
     placed.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
     complete(tx, placed).await
@@ -178,17 +184,20 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<E
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
         surrounded(tx, &ids, None).await?.into_iter().collect();
     let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
+
     if !dead.is_empty() {
         let find = dead_letters::by_id(dead, Ids::DeadLetters);
         let found = tx
             .keyed::<LetterKey, _>("read the dead letters", "dead_letter_id", find)
             .await?;
+
         letters.extend(
             found
                 .into_iter()
                 .map(|(key, letter)| (key.dead_letter_id, letter)),
         );
     }
+
     Ok(placed
         .into_iter()
         .map(|placed| Entry {
@@ -245,6 +254,7 @@ pub async fn matching(
     if tx.capabilities().table("wh_event_store") {
         searches.push(search(MATCHING_EVENTS));
     }
+
     if tx.capabilities().dead_letters() {
         let messages = MessageFilter {
             conditions: clauses.to_vec(),
@@ -260,20 +270,24 @@ pub async fn matching(
             .bind(limit + 1);
         searches.push(search);
     }
+
     let mut matches = Matches {
         messages: Vec::new(),
         more: false,
     };
+
     for search in searches {
         let mut found = tx.rows::<Match>("search the documents", search).await?;
         let wanted = usize::try_from(limit).unwrap_or(usize::MAX);
         matches.more |= found.len() > wanted;
         found.truncate(wanted);
+
         matches.messages.extend(
             found
                 .into_iter()
                 .map(|found| (found.message_id, found.stream_id)),
         );
     }
+
     Ok(matches)
 }

@@ -38,6 +38,7 @@ pub async fn release(
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());
     }
+
     Err(Error::new(
         ExitStatus::Conflict,
         format!(

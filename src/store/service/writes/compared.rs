@@ -94,6 +94,7 @@ async fn compare(
     if ordinals.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
     let rows: Vec<RowDifference> = tx
         .rows("compare the rows with the saved rows", compare)
@@ -125,6 +126,7 @@ pub async fn change_rows(
     let changed = change(tx).await?;
     items.retain(|item| changed.contains(&item.message_id));
     check_rows(tx, table, operation, items).await?;
+
     if linked::look(tx, &messages).await? != letters {
         return Err(deviation("one of the message's dead letters also changed"));
     }
@@ -147,6 +149,7 @@ pub async fn check_rows(
         .into_iter()
         .map(|item| (item.ordinal, item.columns))
         .collect();
+
     check(tx, sql, tables, operation, items).await
 }
 
@@ -181,6 +184,7 @@ async fn check(
         if !row.here {
             return Err(deviation(&format!("it is not in {}", tables[0])));
         }
+
         // Plans make no promise about columns that this program does not know.
         let known = |column: &String| tables.iter().any(|table| is_known(table, column));
         let columns: Vec<String> = row.columns.into_iter().filter(known).collect();

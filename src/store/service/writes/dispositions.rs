@@ -103,6 +103,7 @@ pub async fn decide(
                 .collect::<Vec<_>>(),
         ),
     };
+
     let called: Vec<Uuid> = tx
         .ids(&format!("call {}", decision.function()), call)
         .await?;
@@ -115,6 +116,7 @@ pub async fn decide(
         .bind(entry.text.to_owned())
         .bind(follows_message);
     let changed = change(tx, "record the decision on the dead letters", decided).await?;
+
     if changed.len() != called.len() {
         let function = decision.function();
         let status = decision.status();
@@ -124,11 +126,13 @@ pub async fn decide(
             called.len(),
             tx.lost()
         );
+
         return Err(Error::new(ExitStatus::Failed, message).hint(format!(
             "the service's functions are not what this command expects; run {}",
             command!("doctor")
         )));
     }
+
     Ok(changed)
 }
 
@@ -175,6 +179,7 @@ pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
         .recovery()
         .sweep_keeps_held
         .then_some(RecoveryStatus::HELD);
+
     held.into_iter()
         .chain([RecoveryStatus::GIVEN_UP])
         .map(RecoveryStatus::as_i32)
@@ -209,6 +214,7 @@ pub async fn sweep(
         .bind(left_alone.clone())
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
+
     change(tx, "sweep the dead letters", swept).await
 }
 
@@ -240,6 +246,7 @@ pub(super) async fn left(
             },
         )
     };
+
     Ok(states.into_iter().map(left).collect())
 }
 
@@ -252,6 +259,7 @@ pub async fn due_before_hold(
     if !tx.capabilities().operator_schema {
         return Ok(BTreeMap::new());
     }
+
     let service = tx.capabilities().service.clone();
     let before = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
     let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;

@@ -92,6 +92,7 @@ pub async fn send(
     if made.is_empty() {
         return Ok(EditOutcome::Moved);
     }
+
     // Copy the other columns from the old message, because neither the new body nor the event store
     // has them.
     let look = COLUMNS;
@@ -99,6 +100,7 @@ pub async fn send(
     let OriginalColumns {
         columns: Json(mut columns),
     } = tx.row("read the original message", look).await?;
+
     // A new message has no event and is unpublished, whatever the original's status.
     columns["status"] =
         json!(columns["status"].as_i64().unwrap_or_default() & !STORED_OR_PUBLISHED);
@@ -109,9 +111,11 @@ pub async fn send(
         inferred: columns,
         ..old.clone()
     };
+
     if tx.capabilities().recovery().follows_message {
         let partitions = recovery::partitions(tx).await?;
         recovery::recover(tx, table, &[new], partitions).await?;
+
         // The service linked the row to the temporary dead letter, which is about to be deleted.
         let unlinked = json!({"recovered_from_dead_letter_id": null});
         rows::named([(edit.message_id, unlinked)].into_iter())
@@ -128,6 +132,7 @@ pub async fn send(
     {
         return Err(Error::bug("the edited message already exists"));
     }
+
     let discarded = rows::remove(
         tx,
         "clean up after the edit",
@@ -138,5 +143,6 @@ pub async fn send(
     if discarded.is_empty() {
         return Err(Error::bug("the edit's dead letter no longer exists"));
     }
+
     Ok(EditOutcome::Done)
 }

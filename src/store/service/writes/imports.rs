@@ -38,6 +38,7 @@ pub async fn import(
     before
         .read(tx, arrivals.iter().filter_map(|one| one.collective_event))
         .await?;
+
     // The insert marks an event as abandoned even if its dead letter is recovered, and nothing
     // would clear that mark.
     let mut unmarked = Progress::default();
@@ -50,6 +51,7 @@ pub async fn import(
                 .filter_map(|one| one.collective_event),
         )
         .await?;
+
     let imported = statement(IMPORTED)
         .bind(lines.to_vec())
         .bind(hold)
@@ -61,6 +63,7 @@ pub async fn import(
         .await?;
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
+
     let inserted = dispositions::left(tx, &inserted).await?;
     let inserted: BTreeMap<Uuid, Value> = inserted
         .into_iter()
@@ -74,12 +77,14 @@ pub async fn import(
             .get(&one.dead_letter_id)
             .is_some_and(|state| !one.same || hold && one.open && !held(state))
     });
+
     if let Some(one) = other {
         return Err(compared::deviation(&format!(
             "dead letter {} differs from its export",
             one.dead_letter_id
         )));
     }
+
     let after = |one: &Arrival| {
         let mut after = json!({"dead_letter_id": one.dead_letter_id, "left": inserted.get(&one.dead_letter_id)?});
         before.record(one.collective_event, &mut after);

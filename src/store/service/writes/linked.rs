@@ -32,6 +32,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
     }
+
     let look = statement(LINKED).bind(messages.to_vec());
     let images: Vec<Image> = tx
         .rows("read the messages' other dead letters", look)
@@ -45,6 +46,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     if images.is_empty() {
         return Ok(Vec::new());
     }
+
     let letter = |image: &Value| {
         image["dead_letter_id"]
             .as_str()
@@ -52,6 +54,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     };
     let letters: Vec<Uuid> = images.iter().filter_map(letter).collect();
     dead_letters::lock(tx, &letters, true).await?;
+
     let restored = statement(RELINKED)
         .bind(images.clone())
         .update(
@@ -61,5 +64,6 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
             &DECIDED,
         )
         .await?;
+
     Ok(restored.into_iter().collect())
 }

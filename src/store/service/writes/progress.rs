@@ -57,6 +57,7 @@ pub async fn events_of_letters(
     if letters.is_empty() || !is_kept(tx) {
         return Ok(BTreeMap::new());
     }
+
     let ask = statement(EVENTS).bind(letters);
     Ok(tx
         .rows::<(Uuid, Uuid)>("look for collective events", ask)
@@ -84,6 +85,7 @@ impl Progress {
         if events.is_empty() || !is_kept(tx) {
             return Ok(());
         }
+
         let ask = statement(ROWS).bind(events);
         let rows: Vec<(Uuid, Json<Vec<Value>>)> = tx
             .rows("read the progress of collective events", ask)
@@ -115,6 +117,7 @@ impl Progress {
         let Some(rows) = self.0.get_mut(&event) else {
             return;
         };
+
         let was_abandoned = |row: &Value| {
             let is_same = |before: &&Value| before["entry_key"] == row["entry_key"];
             saved
@@ -124,6 +127,7 @@ impl Progress {
                 .is_some_and(|before| before["abandoned"] == true)
         };
         rows.retain(|row| row["entry_key"] != ALL_HANDLERS || was_abandoned(row));
+
         for row in rows {
             row["abandoned"] = json!(row["abandoned"] == true && was_abandoned(row));
         }
@@ -134,6 +138,7 @@ impl Progress {
         let Some(rows) = self.0.get_mut(&event) else {
             return;
         };
+
         for row in saved.iter().filter(|row| row["abandoned"] == true) {
             if rows
                 .iter()
@@ -149,6 +154,7 @@ impl Progress {
         if self.0.is_empty() {
             return Ok(());
         }
+
         let events: Vec<Uuid> = self.0.keys().copied().collect();
         let rows: Value = self.0.into_values().flatten().collect();
         let write = statement(WRITE).bind(events).bind(rows);

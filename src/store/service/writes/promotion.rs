@@ -108,12 +108,14 @@ pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         // The table may contain other services' dead letters, or copies of them (facts §0).
         found = tx.optional(doing, statement(GENERATION_OF_OWN)).await?;
     }
+
     if found.is_none() && !shared {
         found = tx.optional(doing, statement(GENERATION)).await?;
     }
     if found.is_none() && versions {
         found = tx.optional(doing, statement(GENERATION_OF_SCHEMA)).await?;
     }
+
     Ok(found.map(|row| row.generation))
 }
 
@@ -129,6 +131,7 @@ pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let mut versions: Vec<Library> = tx
         .rows("check which Whizbang version the instances run", find)
         .await?;
+
     Ok(if versions.len() == 1 {
         versions.remove(0).version
     } else {
@@ -162,6 +165,7 @@ pub async fn move_rows(
     if attempt(tx, table, rows, generation).await?.is_ok() {
         return Ok(BTreeMap::new());
     }
+
     // At least one failed. Retry them one by one, so that the others still move.
     let mut refused = BTreeMap::new();
     for ((&id, &dead_letter_id), &reason) in rows
@@ -179,6 +183,7 @@ pub async fn move_rows(
             refused.insert(id, why);
         }
     }
+
     Ok(refused)
 }
 
@@ -199,9 +204,11 @@ async fn attempt(
         if moved.len() == rows.ids.len() && moved.iter().all(as_expected) {
             return Ok(());
         }
+
         let message = "the service's function did not move it, although the row exists";
         Err(Error::new(ExitStatus::Failed, message))
     });
+
     Ok(moved.await?.map_err(|error| error.with_causes()))
 }
 
@@ -233,6 +240,7 @@ pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> 
     if ids.is_empty() {
         return Ok(());
     }
+
     statement(CORRECTED_TEXTS)
         .bind(operation)
         .bind(ids.clone())

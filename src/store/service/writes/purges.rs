@@ -93,6 +93,7 @@ pub async fn purged(
         .bind(ids.to_vec())
         .bind(service);
     let found: Vec<Purged> = tx.rows("read the purged dead letters", look).await?;
+
     Ok(found
         .into_iter()
         .map(|row| (row.dead_letter_id, row))
@@ -117,6 +118,7 @@ pub async fn restore(
         .await?;
     linked::restore(tx, others).await?;
     progress.write(tx).await?;
+
     let came = purged
         .iter()
         .filter(|purged| restored.contains(&purged.dead_letter_id));
@@ -137,6 +139,7 @@ async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<
     progress
         .read(tx, known.filter_map(|one| one.collective_event))
         .await?;
+
     for one in purged {
         if let Some((event, saved)) = one.collective_event.zip(one.progress.as_ref()) {
             progress.add_deleted(event, saved);

@@ -85,6 +85,7 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
         .into_iter()
         .map(|sample| (sample.hash, sample.partition_number))
         .collect();
+
     partitions::count(&samples).ok_or_else(|| {
         Error::schema("cannot determine the service's partition count from its streams").hint(
             format!(
@@ -117,6 +118,7 @@ pub async fn recover(
             )
             .await?;
     }
+
     let pending = statement(MAKE_PENDING).bind(letters.clone()).bind(false);
     let recover = if table == WorkTable::Inbox {
         let store = STORE_INBOX;
@@ -137,6 +139,7 @@ pub async fn recover(
         .filter(|one| one.recovered != Some(true))
         .map(|one| one.id)
         .collect();
+
     if let Some(first) = declined.first() {
         let message = format!(
             "the service declined to recover {} dead letters, starting with {first}",
@@ -144,9 +147,11 @@ pub async fn recover(
         );
         return Err(Error::new(ExitStatus::Failed, message).hint("check wh_log for details"));
     }
+
     if table == WorkTable::Outbox {
         place(tx, replays).await?;
     }
+
     let has_positions =
         table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
     let positions = statement(if has_positions {
@@ -155,6 +160,7 @@ pub async fn recover(
         NOTHING
     })
     .bind(&letters);
+
     let linked = match table {
         WorkTable::Outbox => statement(CAME_OUT_LINKED_OUTBOX).bind(letters),
         WorkTable::Inbox => {
@@ -163,6 +169,7 @@ pub async fn recover(
         }
         WorkTable::Perspective => statement(CAME_OUT_LINKED_PERSPECTIVE).bind(letters),
     };
+
     compared::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked])
         .await
 }
@@ -188,6 +195,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
         }
         (id, columns)
     };
+
     let given = rows::named(letters.iter().map(asked))
         .update(
             tx,
@@ -199,6 +207,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
     let left = dispositions::left(tx, &given).await?;
     let due =
         |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
+
     if left.values().filter(due).count() == letters.len() {
         Ok(())
     } else {
@@ -216,6 +225,7 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
         }
         (one.message_id, given)
     };
+
     rows::named(replays.iter().map(given))
         .update(
             tx,

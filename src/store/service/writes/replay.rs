@@ -134,6 +134,7 @@ pub async fn put_back(
     if went_in.len() != inserted.len() {
         return Err(Error::bug("an unexpected message was requeued"));
     }
+
     compared::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
     Ok(inserted)
 }
@@ -151,11 +152,13 @@ pub(super) fn deviations<'r>(
     let mut letters = Vec::new();
     let mut times = Vec::new();
     let mut positions = Vec::new();
+
     for one in replays {
         letters.push(one.dead_letter_id);
         times.push(one.placed_at);
         positions.push(one.position);
     }
+
     statement(sql).bind(letters).bind(times).bind(positions)
 }
 
@@ -201,11 +204,13 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
         left.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
             && !left.state["recovered_at"].is_null()
     };
+
     if left.values().filter(recovered).count() != dead_letters.len() {
         return Err(compared::deviation(
             "a message was requeued, but its dead letter is not marked as recovered",
         ));
     }
+
     Ok(())
 }
 
@@ -227,11 +232,13 @@ pub async fn supersede(
     if given_up.is_empty() {
         return Ok(BTreeMap::new());
     }
+
     let look = statement(SUPERSEDED).bind(given_up.to_vec());
     let images: Vec<Image> = tx.rows("read the older dead letters", look).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up)
         .await?;
+
     let operation = tx.operation_id();
     let noted = statement(NOTED_SUPERSEDED)
         .bind(given_up.to_vec())
@@ -247,6 +254,7 @@ pub async fn supersede(
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
     }
+
     Ok(images
         .into_iter()
         .map(|row| (row.id, row.image.0))
@@ -277,11 +285,13 @@ pub async fn observe(
     if messages.is_empty() || !counts_observations(tx) {
         return Ok(BTreeMap::new());
     }
+
     let ask = statement(RECOVERY_OBSERVES);
     let recovery_observes: RecoveryObserves = tx.row("read the service's functions", ask).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
+
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("read the observation counts", observe).await?;
@@ -297,6 +307,7 @@ pub async fn observe(
         &["observation_count"],
     )
     .await?;
+
     Ok(observed.into_iter().map(|row| (row.id, row)).collect())
 }
 

@@ -62,6 +62,7 @@ pub(in crate::store) async fn reserve(
             held: 0,
         });
     };
+
     let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
     let locked = dead_letters::lock(tx, &ids, false).await?;
     let keep = statement(RESERVE)
@@ -82,14 +83,17 @@ pub(in crate::store) async fn reserve(
         });
         (one.id, held)
     };
+
     let held = rows::named(reserved.iter().map(hold))
         .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
         .await?;
+
     if held.len() != reserved.len() {
         return Err(deviation(
             "a dead letter could not be held for the operation",
         ));
     }
+
     Ok(Portion {
         last: Some(last.ordinal),
         held: held.len(),
@@ -117,11 +121,13 @@ pub(in crate::store) async fn give_back(
     if kept.is_empty() {
         return Ok((0, 0));
     }
+
     let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) = kept
         .into_iter()
         .map(|kept| (kept.id, kept.reserved))
         .unzip();
     dead_letters::lock(tx, &ids, true).await?;
+
     let given_back = statement(GIVEN_BACK)
         .bind(ids.clone())
         .bind(images.clone())

@@ -150,6 +150,7 @@ impl Statement {
             self.ends_in(ending),
             "the query is not an insert into {table}"
         );
+
         let insert = self
             .on(table)
             .columns("state_", writes.of(schema, "wh_inbox_state"))
@@ -193,6 +194,7 @@ pub(in crate::store) async fn lock(
     if keys.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let sql = if is_split(tx.capabilities(), table) {
         LOCK_INBOX
     } else {

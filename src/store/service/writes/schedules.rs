@@ -97,6 +97,7 @@ pub async fn give_state(
         "partition_number",
         "scheduled_for",
     ];
+
     statement(STATES)
         .bind(ids.to_vec())
         .bind(scheduled_for.to_vec())

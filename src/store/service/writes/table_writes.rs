@@ -55,6 +55,7 @@ impl TableWrites {
         let counts = counts
             .into_iter()
             .filter_map(|count| count.name.zip(count.rows));
+
         Ok(Self(counting.then(|| {
             counts
                 .filter(|(name, _)| !EXPECTED.contains(&name.as_str()))

@@ -54,6 +54,7 @@ impl AuditedTx<'_> {
         if self.trust.is_given() || self.capabilities().unknown.is_empty() {
             return Ok(());
         }
+
         match run(self).await? {
             None => self.trust.give(),
             Some(wrong) => {
@@ -61,6 +62,7 @@ impl AuditedTx<'_> {
                     "the schema has objects that this version doesn't recognize, and a trial run \
                      failed: {wrong}"
                 );
+
                 return Err(Error::schema(message)
                     .hint(format!(
                         "{} lists them; a newer version of whizbang may support them",
@@ -138,19 +140,23 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let second = Uuid::now_v7();
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
+
     let row = statement(ROW).bind(message);
     let RowImage { image: before } = tx.row("read the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not dead-lettered".to_owned()));
     }
+
     let recover = if follows { RECOVER_IN_STORE } else { RECOVER };
     if !done(tx, statement(recover).bind(first)).await? {
         return Ok(Some("a dead letter was not recovered".to_owned()));
     }
+
     let recovered = look(tx, first).await?;
     let Some(Json(after)) = recovered.image else {
         return Ok(Some("a recovered message was not in its table".to_owned()));
     };
+
     let state = if follows { 1 } else { 3 };
     if recovered.recovery_status != state {
         let is = recovered.recovery_status;
@@ -158,6 +164,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
             "a recovered dead letter had state {is}, not {state}"
         )));
     }
+
     if follows
         && let Some(changed) = PRESERVED_COLUMNS
             .into_iter()
@@ -167,11 +174,13 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
             "a recovered message had a different {changed}"
         )));
     }
+
     if !done(tx, to_dead_letters(second, message)).await? {
         return Ok(Some(
             "a recovered message was not dead-lettered again".to_owned(),
         ));
     }
+
     let superseded = look(tx, first).await?;
     let is = (superseded.recovery_status, superseded.operator_disposition);
     let expected = if follows {
@@ -179,6 +188,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     } else {
         (3, recovered.operator_disposition)
     };
+
     Ok((is != expected).then(|| {
         format!(
             "the older of two dead letters had state {} and disposition {}, not {} and {}",
@@ -200,16 +210,19 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         "is_event": true,
         "scheduled_for": "infinity",
     });
+
     let columns: Vec<&str> = image
         .as_object()
         .into_iter()
         .flatten()
         .map(|(column, _)| column.as_str())
         .collect();
+
     let insert = statement(INSERT_NAMED)
         .on("wh_outbox")
         .columns("", columns.into_iter());
     let insert = insert.bind(vec![message]).bind(vec![image.clone()]);
+
     tx.ids::<Vec<_>>("insert a trial row", insert)
         .await
         .map(drop)

@@ -131,12 +131,14 @@ pub async fn restore_rows(
         if renewed.clone().next().is_some() {
             schedules::renew_from(tx, rows::recorded(operation, renewed)).await?;
         }
+
         let whole = ordinals
             .iter()
             .filter(|ordinal| !stateless.contains_key(ordinal));
         let before = rows::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
         before.update_work(tx, doing, table, &SCHEDULE).await
     };
+
     let given = |&(ordinal, message_id): &(i32, Uuid)| AssignedValues {
         ordinal,
         message_id,
@@ -144,10 +146,12 @@ pub async fn restore_rows(
     };
     let given = items.iter().map(given).collect();
     let mut restored = compared::change_rows(tx, table, operation, given, restore).await?;
+
     if !stateless.is_empty() {
         let keys = stateless.into_values().collect();
         restored.extend(rows::remove(tx, doing, "wh_inbox_state", keys).await?);
     }
+
     Ok(restored)
 }
 
@@ -176,6 +180,7 @@ pub async fn put_back(
     let others = |messages: &BTreeSet<Uuid>| {
         about(OTHERS, operation, &of_items).bind(messages.iter().copied().collect::<Vec<_>>())
     };
+
     // Our record doesn't change here, so its reads share a trip.
     let all = items.iter().map(|(_, message, _)| *message).collect();
     tx.foresee(vec![
@@ -184,12 +189,14 @@ pub async fn put_back(
         others(&all),
     ])
     .await;
+
     let columns = Columns::Recorded(columns::of_images(tx, operation, &of_items).await?);
     let time = if table == WorkTable::Inbox {
         "received_at"
     } else {
         "created_at"
     };
+
     // Rows return without a lease, at the position that the plan chose.
     let given = |at: Instant| {
         let mut given = reset(reset_attempts);
@@ -204,6 +211,7 @@ pub async fn put_back(
     )
     .insert(tx, "requeue the messages", table.wh_name(), &columns)
     .await?;
+
     let mut letters = touched(tx, operation, &of_items).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
     let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
@@ -212,6 +220,7 @@ pub async fn put_back(
             "a message was requeued, but its dead letter could not be removed",
         ));
     }
+
     let others: Vec<LinkedImage> = tx
         .rows(
             "find the dead letters that the change settled",
@@ -219,6 +228,7 @@ pub async fn put_back(
         )
         .await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
+
     let items = items
         .iter()
         .filter(|(_, message, _)| inserted.contains(message));
@@ -228,6 +238,7 @@ pub async fn put_back(
         columns: given(at),
     });
     compared::check_rows(tx, table, operation, items.collect()).await?;
+
     if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
         let flag = statement(FLAG_REWINDS)
             .bind(inserted.iter().copied().collect::<Vec<_>>())
@@ -235,6 +246,7 @@ pub async fn put_back(
         tx.enqueue("flag the projections that have to rewind", flag)
             .await?;
     }
+
     Ok(inserted)
 }
 
@@ -259,6 +271,7 @@ async fn remove_letters(
             }
         }
     }
+
     let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
     progress.write(tx).await?;
     Ok(removed)
@@ -295,8 +308,10 @@ pub async fn take_out(
         .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
         .await?;
         recreated = ordinals_of_letters(&touched, &letters);
+
         linked::restore(tx, others).await?;
     }
+
     // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
     let kept = |item: &&TouchedRows| {
         !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal)
@@ -309,11 +324,13 @@ pub async fn take_out(
     let taken = rows::remove(tx, "remove the requeued rows", table.wh_name(), keys).await?;
     let taken = put_in.iter().filter(|item| taken.contains(&item.row_id));
     let taken: BTreeSet<i32> = taken.map(|item| item.ordinal).collect();
+
     if !recreated.is_subset(&taken) {
         return Err(Error::bug(
             "a dead letter was recreated, but its row could not be removed",
         ));
     }
+
     let items: Vec<i32> = taken.iter().copied().collect();
     let columns: &[&str] = if edited { &DECIDED } else { &REPLAYED };
     if restore_letters(tx, operation, &items, columns).await? != taken {
@@ -321,6 +338,7 @@ pub async fn take_out(
             "a row was removed, but its dead letter could not be restored",
         ));
     }
+
     let withdrawn: Vec<i32> = withdrawn.iter().map(|item| item.ordinal).collect();
     let withdrawn = restore_letters(tx, operation, &withdrawn, &handed_over_columns()).await?;
     let taken: BTreeSet<i32> = taken.union(&withdrawn).copied().collect();
@@ -329,6 +347,7 @@ pub async fn take_out(
     let superseded: Vec<Uuid> = of_taken()
         .flat_map(|item| item.superseded.iter().copied())
         .collect();
+
     if !superseded.is_empty() {
         dead_letters::lock(tx, &superseded, true).await?;
         statement(NO_LONGER_SUPERSEDED)
@@ -342,12 +361,14 @@ pub async fn take_out(
             )
             .await?;
     }
+
     if table == WorkTable::Inbox && replay::counts_observations(tx) {
         replay::lock_observations(
             tx,
             &of_taken().map(|item| item.message_id).collect::<Vec<_>>(),
         )
         .await?;
+
         statement(UNOBSERVED)
             .bind(operation)
             .bind(items.clone())
@@ -359,6 +380,7 @@ pub async fn take_out(
             )
             .await?;
     }
+
     Ok(taken)
 }
 
@@ -410,6 +432,7 @@ async fn restore_letters(
     if items.is_empty() {
         return Ok(BTreeSet::new());
     }
+
     let letters = rows::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;

@@ -106,6 +106,7 @@ pub async fn with_tables<T: Default>(
     if models.is_empty() {
         return Ok(Ok(T::default()));
     }
+
     apart(tx, async |tx| {
         if let Some(timeout) = timeout {
             tx.limit(timeout).await?;
@@ -130,6 +131,7 @@ pub async fn definitions(
             .unreadable
             .iter()
             .for_each(|table| tx.denied.insert(table.clone()));
+
         let names: Vec<(String,)> = tx
             .rows("list the library's sagas", tables.statement(tx, NAMES))
             .await?;
@@ -142,6 +144,7 @@ pub async fn definitions(
             timeout,
             ..Definition::of_library(name)
         });
+
         Ok(Found {
             definitions: definitions.collect(),
             unreadable: tables.unreadable,
@@ -185,12 +188,14 @@ impl Tables {
         if readable.is_empty() {
             return Ok(tables);
         }
+
         let sample = |model: &ReadModel| {
             SAMPLE
                 .text()
                 .replace("'table'", &literal(&model.name))
                 .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
         };
+
         let samples = Statement::configured(
             readable
                 .iter()
@@ -198,6 +203,7 @@ impl Tables {
                 .collect::<Vec<_>>()
                 .join(" UNION ALL "),
         );
+
         let found: Vec<(String, Option<bool>, Option<bool>)> =
             tx.rows("look for the library's sagas", samples).await?;
         for (name, sagas, items) in found {
@@ -206,6 +212,7 @@ impl Tables {
                 .extend((sagas == Some(true)).then(|| name.clone()));
             tables.items.extend((items == Some(true)).then_some(name));
         }
+
         // Without the claims, an abandoned saga would seem to run. Without the items, a busy one
         // would seem stuck.
         let lacks_claims = tx.capabilities().table(CLAIMS) && !tx.capabilities().reads(CLAIMS);
@@ -217,6 +224,7 @@ impl Tables {
                 .unreadable
                 .extend(lacks_claims.then(|| CLAIMS.to_owned()));
         }
+
         Ok(tables)
     }
 
