@@ -1,56 +1,59 @@
 //! `whizbang`: dead-letter and poison-message administration for Whizbang services on PostgreSQL.
 //!
-//! One command in six steps: [`run`] parses the command line into a `cli::Cli` and builds a
-//! `context::Context`; the command reads through `store::Store::read` into `domain` values, or
-//! changes rows through `store::Store::mutate`; the values become cells of a `view::Kind`; the
-//! console prints them; the exit code is an `error::ExitStatus`.
+//! [`run`] is the entry point. A command passes through these modules:
+//!
+//! 1. `cli` parses the arguments, and `session` resolves the settings and connects.
+//! 2. The command, in `commands`, reads `domain` values through `store`. If it changes something,
+//!    it hands a verb to the engine in `changes`, which records the change in the audit log.
+//! 3. `output` formats the report and prints it.
+//! 4. `cli` turns the result into an [`error::ExitStatus`].
+//!
+//! CONTRIBUTING.md describes the layers, and how to add a command.
 
+mod base;
 mod changes;
-mod checks;
 mod cli;
 mod commands;
-mod context;
 mod demo;
 mod domain;
 pub mod error;
 mod flags;
-mod fleet;
-mod globals;
-mod help;
+mod health;
 mod input;
-mod launch;
+mod invocation;
 mod notify;
-mod run;
+mod output;
+mod reporting;
 mod sagas;
+mod session;
 mod settings;
 mod store;
-mod ui;
-mod view;
 
-pub use run::run;
+pub use cli::run;
+pub use output::terminal::Streams;
 pub use settings::Env;
-pub use ui::Streams;
 
 /// The few internals that this repository's tests and benchmarks use. They may change at any time.
 ///
 /// Items are named one by one, because the compiler does not report dead code in a module that is
 /// exported whole.
+#[doc(hidden)]
 pub mod testing {
-    pub use crate::cli::Cli;
-    pub use crate::commands::kinds;
+    pub use crate::cli::args::Cli;
+    pub use crate::cli::help::{examples, with_pages};
+    pub use crate::cli::report_kinds::kinds;
     pub use crate::demo::{packages, server, worker};
     pub use crate::domain::change::{Action, Actor, ItemResult, Outcome};
-    pub use crate::domain::printed::Command;
     pub use crate::domain::recovery_policy::{PolicyStep, next_step};
     pub use crate::domain::scope::Scope;
-    pub use crate::help::{examples, with_pages};
+    pub use crate::invocation::suggest::Command;
+    pub use crate::output::format::{Column, Outline, fields_markdown};
     pub use crate::settings::{SettingsFlags, VARIABLES, resolve};
-    pub use crate::store::record::approvals::Decision;
-    pub use crate::store::record::bulk::Attribution;
-    pub use crate::store::service::capabilities::Capabilities;
-    pub use crate::store::service::whizbang_schema;
+    pub use crate::store::operator::approvals::Decision;
+    pub use crate::store::operator::bulk::Attribution;
+    pub use crate::store::service::schema::capabilities::Capabilities;
+    pub use crate::store::service::schema::whizbang_schema;
     pub use crate::store::{AuditedTx, Limits, Query, ReadTx, Request, Store};
-    pub use crate::view::{Column, Outline, fields_markdown};
 
     /// The scripts for shells.
     pub mod completions {
@@ -69,12 +72,12 @@ pub mod testing {
 
     /// Creates our schema and the stand-alone schema of the service.
     pub mod migrate {
-        pub use crate::store::record::migrate::{apply, apply_whizbang};
+        pub use crate::store::operator::migrate::{apply, apply_whizbang};
     }
 
     /// Asks whether other instances work on rows.
     pub mod instances {
-        pub use crate::store::service::instances::others_work;
+        pub use crate::store::service::health::instances::others_work;
     }
 
     /// A function that writes, for the doctest which shows that a reader cannot call it.

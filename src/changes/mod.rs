@@ -3,53 +3,37 @@
 //! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is
 //! shared. A change that is not about rows of the service is a [`OneStep`].
 
-mod agree;
-mod any_verb;
-pub mod approver;
-mod assessment;
-pub mod bulk;
-mod chosen;
-mod closing;
-mod items;
-mod locked;
-mod one_step;
-mod outcome;
-mod precedence;
+pub mod consent;
+pub mod engine;
 pub mod report;
 pub mod requests;
-mod requirements;
-mod run;
 pub mod selection;
-mod side_effects;
-mod subject;
-mod trial;
 pub mod verbs;
-mod warnings;
-pub mod work;
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub use self::chosen::Chosen;
-pub use self::closing::follow_up;
-pub use self::locked::{Locks, OnLocked};
-pub use self::one_step::{OneStep, Prompt};
-pub use self::outcome::{HANDED_OVER, done, moved};
-pub use self::requirements::{check_expected, warn_of_unused};
-pub use self::run::run;
-pub use self::subject::Subject;
-use crate::context::{Context, Route};
+pub use self::consent::requirements::{check_expected, warn_of_unused};
+pub use self::engine::locks::{Locks, OnLocked};
+pub use self::engine::one_step::{OneStep, Prompt};
+pub use self::engine::outcome::{HANDED_OVER, done, moved};
+pub use self::engine::run;
+pub use self::engine::selected::Chosen;
+use self::engine::{any_verb, bulk, items};
+pub use self::report::closing::follow_up;
+pub use self::report::subject::Subject;
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::output::terminal;
+use crate::session::context::{Context, Route};
 use crate::settings::Sourced;
-use crate::store::record::bulk::Members;
-use crate::store::service::capabilities::Capabilities;
+use crate::store::operator::bulk::Members;
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
-use crate::ui;
 
 /// One kind of change, such as replay or park.
 #[allow(
@@ -195,7 +179,7 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
     if reason.is_none() && flags.reason.is_none() && !flags.dry_run && context.console.interactive()
     {
-        let typed = ui::ask("Reason", None)?;
+        let typed = terminal::ask("Reason", None)?;
         reason = Some(context.typed_reason.get_or_init(|| typed).clone());
     }
 

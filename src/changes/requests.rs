@@ -6,17 +6,18 @@ use std::time::{Duration, Instant};
 use clap::ValueEnum;
 use uuid::Uuid;
 
-use super::outcome::status;
-use super::{approver, follow_up, report};
-use crate::context::{Context, Route};
+use super::consent::approver;
+use super::engine::outcome::status;
+use super::{follow_up, report};
+use crate::base::ids::parse_uuid;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::{command, quote};
 use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::record::bulk::{Operation, totals};
-use crate::store::record::requests;
+use crate::invocation::suggest::{command, quote};
+use crate::session::context::{Context, Route};
+use crate::store::operator::bulk::{Operation, totals};
+use crate::store::operator::requests;
 use crate::store::{ReadTx, Request, Unfinished};
 
 const POLL: Duration = Duration::from_millis(200);

@@ -3,20 +3,20 @@
 use clap::Args;
 use serde_json::{Map, Value, json};
 
-use crate::changes::bulk::BulkFlags;
+use crate::changes::engine::bulk::BulkFlags;
 use crate::changes::{self, Chosen, Verb};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
-use crate::domain::unquoted;
 use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFlags, MessageFlags, WorkFlags};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::invocation::unquoted_reason;
+use crate::session::context::Context;
 use crate::settings::Settings;
-use crate::store::record::bulk::Members;
+use crate::store::operator::bulk::Members;
 
 /// Filter flags that can select the items of a change.
 pub trait Filter: Args {
@@ -120,7 +120,8 @@ impl Filter for WorkFlags {
 
 /// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
-    unquoted::reason(&context.argv, |word| ids.iter().any(|id| id == word)).map_or(Ok(()), Err)
+    unquoted_reason::reason(&context.argv, |word| ids.iter().any(|id| id == word))
+        .map_or(Ok(()), Err)
 }
 
 // Ids or a filter, with the flags for many items.

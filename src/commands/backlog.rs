@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use clap::Args;
 
-use super::histogram::ratio;
-use crate::context::Context;
+use crate::base::duration::exact;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::backoff::{SETTLED_AT, delay};
 use crate::domain::histogram::ahead_name;
-use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::duration::exact;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::store::service::backlog::{self, Scheduled, WaitReason};
-use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
+use crate::reporting::histogram::ratio;
+use crate::session::context::Context;
+use crate::store::service::work_rows::backlog::{self, Scheduled, WaitReason};
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Backlog {}

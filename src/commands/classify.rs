@@ -7,27 +7,27 @@ use clap::{Args, ValueEnum};
 use uuid::Uuid;
 
 use super::message::show::of_operation;
-use super::other_ids;
-use crate::commands::judgements::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
-use crate::commands::next_steps::{self, Step};
-use crate::context::Context;
+use crate::base::instant::Instant;
+use crate::base::text::first_line;
+use crate::base::time_input::parse_time;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{Breaker, Case, Judge, Judgement, Limits, TriedRule};
-use crate::domain::printed::command;
 use crate::domain::tables::table_name;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::first_line;
-use crate::domain::tools::time_input::parse_time;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::flags::named_value::NamedValue;
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::reporting::next_steps::{self, Step};
+use crate::reporting::other_ids;
+use crate::reporting::verdicts::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::judged::{Subject, deaths, note_guarantees};
+use crate::store::service::filters::verdict_filter::{Subject, deaths, note_guarantees};
 use crate::store::service::messages;
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 /// How many characters of an error text are judged. Lists use the same limit.
 const MAX_JUDGED_CHARS: usize = 4_000;

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::domain::printed::command;
 use crate::domain::scope::Scope;
 use crate::error::{Error, ExitStatus, Result};
-use crate::globals::Globals;
+use crate::flags::global::Globals;
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::terminal::{self, Console, Destination};
 use crate::settings::{Candidate, ConnectTarget, Env, NewProfile, discover};
 use crate::store::{Limits, Store};
-use crate::ui::{self, Console, Destination};
-use crate::view::{Column, Kind, Shape, Summary};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -79,7 +79,7 @@ impl Connect {
         };
 
         while self.name.is_none() && !self.yes {
-            profile.name = ui::ask("Profile name", Some(&profile.connection.profile_name()))?;
+            profile.name = terminal::ask("Profile name", Some(&profile.connection.profile_name()))?;
             match profile.added_to_configuration(env) {
                 Err(error) if error.status() == ExitStatus::Usage => {
                     console.warn(&error.to_string())
@@ -182,7 +182,7 @@ impl Connect {
                      NAME`",
                 ));
             }
-            _ => ui::choose("Connection string", &labels)?,
+            _ => terminal::choose("Connection string", &labels)?,
         };
 
         Ok(candidates.swap_remove(chosen))
@@ -198,7 +198,7 @@ impl Connect {
                 ))
                 .hint("choose one with `--schema`"));
             }
-            _ => ui::choose("Service", &services)?,
+            _ => terminal::choose("Service", &services)?,
         };
 
         Ok(services.swap_remove(chosen))
@@ -209,7 +209,7 @@ impl Connect {
         let is_production = match (&self.environment, self.yes) {
             (Some(environment), _) => return Ok(Some(environment.clone())),
             (None, true) => guess,
-            (None, false) => ui::confirm_or(
+            (None, false) => terminal::confirm_or(
                 "Is this production? Changes then need extra confirmation.",
                 guess,
             )?,

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use clap_mangen::roff::{Roff, bold, roman};
 
-use crate::domain::printed::{command, named_page};
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::{command, named_page};
+use crate::output::terminal::Console;
 use crate::settings::VARIABLES;
-use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
 pub struct Man {

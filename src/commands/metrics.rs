@@ -5,10 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::depth;
-use super::vitals::Vitals;
-use crate::checks::CheckOptions;
-use crate::context::Context;
+use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::check::State;
@@ -16,18 +13,21 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::fleet::{Answer, Fleet};
-use crate::store::record::activity::{self, OperationCount};
-use crate::store::record::findings::{self, LastCheck};
-use crate::store::service::dead_letter_counts::{self, CountBy};
-use crate::store::service::dead_letter_totals::unrecovered;
+use crate::health::CheckOptions;
+use crate::health::vitals::Vitals;
+use crate::output::format::{Exposition, Family, Format};
+use crate::output::terminal::{Console, Destination};
+use crate::reporting::partial_reads;
+use crate::session::context::Context;
+use crate::session::fleet::{Answer, Fleet};
+use crate::store::operator::activity::{self, OperationCount};
+use crate::store::operator::findings::{self, LastCheck};
+use crate::store::service::dead_letters::counts::{self, CountBy};
+use crate::store::service::dead_letters::totals::unrecovered;
 use crate::store::{ReadTx, Store};
-use crate::ui::{Console, Destination};
-use crate::view::{Exposition, Family, Format};
 
 #[derive(Args, Clone, Debug)]
 pub struct Metrics {
@@ -85,9 +85,9 @@ impl Metrics {
     pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
         let file = self.destination(fleet.console)?;
         let answers = fleet.ask(async |context| {
-            depth::choose(context, false)?;
+            partial_reads::choose(context, false)?;
             let collected = self.collect(context).await;
-            depth::warn(context);
+            partial_reads::warn(context);
             collected
         });
 
@@ -159,7 +159,7 @@ impl Metrics {
         services
             .iter()
             .for_each(|metrics| metrics.expose(&mut exposition, partial_view));
-        exposition.comments.extend(depth::warning(context));
+        exposition.comments.extend(partial_reads::warning(context));
 
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!(
@@ -209,7 +209,7 @@ impl Metrics {
 
         // The total comes with each row, so at least one row is needed.
         let limit = Some(self.types.max(1));
-        dead_letter_counts::count(tx, &filter, CountBy::Type, limit, |counted| {
+        counts::count(tx, &filter, CountBy::Type, limit, |counted| {
             total = counted.total;
             // A type that is literally named "other" joins the catch-all label.
             let key = counted.key.filter(|key| key != OTHER);

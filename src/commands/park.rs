@@ -3,15 +3,15 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::park::{Parking, ResetFlag};
-use crate::changes::work;
-use crate::changes::work::retention::RetentionFlag;
-use crate::context::Context;
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::WorkFlags;
-use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
+use crate::flags::time::Moment;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Park {
@@ -26,7 +26,7 @@ pub struct Park {
     #[command(flatten)]
     reset: ResetFlag,
     #[command(flatten)]
-    guards: work::Guards,
+    guards: work_rows::Guards,
     #[command(flatten)]
     change: ChangeFlags,
 }
@@ -34,7 +34,7 @@ pub struct Park {
 impl Park {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
-        let until = Moment::new("--until", self.until, work::RETRY_NOW)?;
+        let until = Moment::new("--until", self.until, work_rows::RETRY_NOW)?;
         let verb = Parking::new(until, self.retention, self.reset, self.guards);
         self.selection.run(context, &verb, &self.change).await
     }

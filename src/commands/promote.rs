@@ -3,23 +3,23 @@
 
 use clap::Args;
 
+use crate::base::text::contains_control;
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::promote::{Fate, PromoteOptions, Promoting};
-use crate::changes::work;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::promote::{Fate, PromoteOptions, Promoting};
 use crate::commands::message::report::Report;
-use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::printed::command;
-use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFlags;
 use crate::flags::named_value::NamedValue;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 // The filter is renamed, because here `--failure-reason` sets the reason of the new dead letters.
@@ -51,7 +51,7 @@ pub struct Promote {
     #[command(flatten)]
     selection: Selection<WorkFlags>,
     #[command(flatten)]
-    guards: work::Guards,
+    guards: work_rows::Guards,
     #[command(flatten)]
     change: ChangeFlags,
 }

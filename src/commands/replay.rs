@@ -5,13 +5,13 @@ use clap::Args;
 use crate::changes::selection::Selection;
 use crate::changes::verbs::replay::{Options, Replaying};
 use crate::commands::operation::watch::Watch;
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
 use crate::domain::runbook::worst;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 
 // The ids may be those of dead letters or of their messages.
 #[derive(Args, Clone, Debug)]

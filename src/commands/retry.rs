@@ -3,17 +3,17 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::rerun::RerunGuard;
-use crate::changes::verbs::retry::Retrying;
-use crate::changes::work;
-use crate::changes::work::cap::CapFlags;
-use crate::changes::work::retention::RetentionFlag;
-use crate::context::Context;
+use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
+use crate::changes::verbs::work_rows::retry::Retrying;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::WorkFlags;
-use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
+use crate::flags::time::Moment;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Retry {
@@ -28,7 +28,7 @@ pub struct Retry {
     #[command(flatten)]
     cap: CapFlags,
     #[command(flatten)]
-    guards: work::Guards,
+    guards: work_rows::Guards,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
@@ -38,7 +38,7 @@ pub struct Retry {
 impl Retry {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
-        let at = Moment::new("--at", self.at, work::RETRY_NOW)?;
+        let at = Moment::new("--at", self.at, work_rows::RETRY_NOW)?;
         let verb = Retrying::new(at, self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }

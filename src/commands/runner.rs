@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::domain::tools::time_input::parse_duration;
+use crate::base::time_input::parse_duration;
 
 #[derive(Args, Clone, Debug)]
 pub struct Runner {

@@ -5,21 +5,21 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::operation::show::find;
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::rerun::RerunGuard;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::guards::rerun::RerunGuard;
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::record::bulk::Members;
-use crate::store::record::undo::{LastChange, last_change};
+use crate::store::operator::bulk::Members;
+use crate::store::operator::undo::{LastChange, last_change};
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]

@@ -3,16 +3,16 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::rerun::RerunGuard;
-use crate::changes::verbs::unpark::Unparking;
-use crate::changes::work;
-use crate::changes::work::cap::CapFlags;
-use crate::changes::work::retention::RetentionFlag;
-use crate::context::Context;
+use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
+use crate::changes::verbs::work_rows::unpark::Unparking;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::WorkFlags;
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Unpark {
@@ -23,7 +23,7 @@ pub struct Unpark {
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
-    guards: work::Guards,
+    guards: work_rows::Guards,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]

@@ -9,8 +9,8 @@ use uuid::Uuid;
 
 use super::server::Server;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::record::migrate;
-use crate::store::service::whizbang_schema::Shape;
+use crate::store::operator::migrate;
+use crate::store::service::schema::whizbang_schema::Shape;
 
 pub const DATABASE: &str = "shop";
 /// The name of both the service and its schema.

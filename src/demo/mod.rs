@@ -2,9 +2,9 @@
 //!
 //! This module may use `error`, `settings`, `domain` and the migrations of `store`, but no command.
 
+pub mod files;
 pub mod incident;
 pub mod packages;
-pub mod place;
 pub mod server;
 pub mod work;
 pub mod worker;

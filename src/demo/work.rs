@@ -14,10 +14,10 @@ use super::incident::{self, DATABASE, SCHEMA};
 use super::server::Server;
 use super::worker::Worker;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::service::whizbang_schema::Shape;
+use crate::invocation::suggest::command;
+use crate::store::service::schema::whizbang_schema::Shape;
 
 const TRANSIENT: [FailureReason; 5] = [
     FailureReason::TRANSPORT_NOT_READY,

@@ -10,7 +10,7 @@ use sqlx::{Result, Row as _};
 use uuid::Uuid;
 
 use crate::domain::tables::WorkTable;
-use crate::store::service::whizbang_schema::Shape;
+use crate::store::service::schema::whizbang_schema::Shape;
 
 /// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const CAP: i32 = 10;

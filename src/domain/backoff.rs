@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use super::tables::WorkTable;
-use super::tools::duration::exact;
-use super::tools::instant::Instant;
+use crate::base::duration::exact;
+use crate::base::instant::Instant;
 
 const BASE_SECONDS: u64 = 30;
 /// The delay grows to at most this many times the first.

@@ -1,8 +1,8 @@
 //! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead
 //! letters that it holds for one error, and releases the rest in waves when these succeed.
 
-use super::printed::command;
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
+use crate::invocation::suggest::command;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CampaignVerdict {

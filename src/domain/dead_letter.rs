@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::failure_reason::FailureReason;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::SourceTable;
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// Whether a generation names a build. The event store uses a fixed one for the events that it
 /// refuses (facts §1.17).

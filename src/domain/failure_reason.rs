@@ -1,6 +1,6 @@
 //! The service's failure reasons (facts §2). See `recovery_policy` for how it reacts to each.
 
-use super::tools::numbered::{Names, numbered};
+use super::named_codes::{Names, numbered};
 
 /// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as
 /// they are.

@@ -11,9 +11,9 @@ use super::judgement::{Judge, Judgement, Verdict};
 use super::signature::{ErrorGroupKey, ErrorSignature, signature};
 use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
-use super::tools::bound::Bound;
-use super::tools::glob::Glob;
-use super::tools::json_path::WhereClause;
+use crate::base::glob::Glob;
+use crate::base::json_path::WhereClause;
+use crate::base::time_bound::Bound;
 
 /// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with
 /// several values is met by any one of them, and a condition without values by every row.

@@ -4,7 +4,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// A finding is open if the last conclusive check saw it, and closed if not. It is resolved if a
 /// person settled it and its details have not changed since.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// A row in its stream's queue. Projections have one queue per stream and perspective.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// Rows that share a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use uuid::Uuid;
 use super::dead_letter::{DeadLetter, Next, RecoveryRules};
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
-use super::tools::instant::Instant;
-use crate::domain::printed::command;
+use crate::base::instant::Instant;
+use crate::invocation::suggest::command;
 
 /// Everything about a dead letter but its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,7 +91,7 @@ impl DeadLetter {
 
 /// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
 pub fn scan_note(rules: RecoveryRules) -> String {
-    let every = super::tools::duration::exact(SCAN_INTERVAL);
+    let every = crate::base::duration::exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let most = if rules.sweep_keeps_held {
         "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy"

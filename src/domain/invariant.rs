@@ -1,6 +1,6 @@
 //! Invariants: rules that must always hold, and the violations that their queries find.
 
-use crate::domain::printed::command;
+use crate::invocation::suggest::command;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;

@@ -7,9 +7,9 @@ use uuid::Uuid;
 
 use super::incarnation::Incarnation;
 use super::tables::WorkTable;
-use super::tools::instant::Instant;
-use super::tools::text::first_line;
 use super::work_row::WorkRow;
+use crate::base::instant::Instant;
+use crate::base::text::first_line;
 
 /// How long a service remembers a receipt by default (facts §1.12).
 const RECEIPTS_KEPT: Duration = Duration::from_secs(30 * 86_400);

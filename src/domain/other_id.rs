@@ -2,9 +2,9 @@
 
 use uuid::Uuid;
 
-use super::printed::{Command, command};
 use super::tables::WorkTable;
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
+use crate::invocation::suggest::{Command, command};
 
 /// What an id can refer to, other than a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]

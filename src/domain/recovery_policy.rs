@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Serialize, Serializer};
 
 use super::failure_reason::FailureReason;
-use super::tools::duration::exact;
+use crate::base::duration::exact;
 
 /// How often the service looks for due dead letters.
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);

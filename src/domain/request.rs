@@ -4,8 +4,8 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::printed::Connection;
 use super::tables::WorkTable;
+use crate::invocation::suggest::Connection;
 
 /// A command line in parts, without the flags that all commands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

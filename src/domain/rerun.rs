@@ -3,10 +3,10 @@
 use uuid::Uuid;
 
 use super::change::Objection;
-use super::printed::command;
 use super::replay::order::LaterRan;
 use super::tables::WorkTable;
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
+use crate::invocation::suggest::command;
 
 /// Allows a message that may have run before.
 pub const AGAIN: &str = "--again";

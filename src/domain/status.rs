@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::tools::numbered::{Names, numbered};
+use super::named_codes::{Names, numbered};
 
 /// The `status` bit field of a work row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

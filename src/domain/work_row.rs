@@ -6,7 +6,7 @@ use super::backoff::{Counter, tries_left};
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
-use super::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {

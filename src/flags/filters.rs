@@ -7,21 +7,21 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::at_least::at_least;
-use super::moment::bound;
 use super::named_value::NamedValue;
+use super::time::bound;
+use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
+use crate::base::ids::parse_uuid;
+use crate::base::json_path::WhereClause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{Attempts, DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{Judge, Verdict};
-use crate::domain::printed::quote;
 use crate::domain::signature::ErrorGroupKey;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{SourceTable, WorkTable};
-use crate::domain::tools::glob::{Glob, MAX_PATTERN_BYTES};
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::json_path::WhereClause;
 use crate::error::{Error, Result};
+use crate::invocation::suggest::quote;
+use crate::output::terminal::Console;
 use crate::settings::Settings;
-use crate::ui::Console;
 
 // Filters shared by dead letters and work rows. Different flags combine with AND, repeated values
 // with OR.

@@ -6,14 +6,14 @@ use std::io::Read;
 use clap::Args;
 use uuid::Uuid;
 
-use crate::domain::printed::{command, quote};
-use crate::domain::tools::ids::ShortId;
-use crate::domain::tools::text::escape_terminal;
+use crate::base::ids::ShortId;
+use crate::base::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, Malformed};
 use crate::input::records::unreadable;
-use crate::ui::Console;
+use crate::invocation::suggest::{command, quote};
+use crate::output::terminal::Console;
 
 const SHORT_IDS: &str = "a short id must match a queued message, a dead letter or an operation; \
                          files, pipes and changes without a confirmation prompt require full ids";

@@ -2,8 +2,9 @@
 
 pub mod at_least;
 pub mod filters;
+pub mod global;
 pub mod ids;
-pub mod moment;
 pub mod named_value;
 pub mod reason;
 pub mod recorded;
+pub mod time;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::domain::tools::text::contains_control;
+use crate::base::text::contains_control;
 use crate::error::{Error, Result};
 
 #[derive(Args, Clone, Debug, Default)]

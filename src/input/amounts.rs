@@ -4,7 +4,7 @@
 
 use clap::ValueEnum;
 
-use crate::domain::tools::amount::{Amount, InvalidAmount};
+use crate::base::amount::{Amount, InvalidAmount};
 
 /// The decimal separator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -15,7 +15,7 @@ use super::limits::{MALFORMED_IDS, MESSAGE_BYTES, exceeded};
 use super::records::{Records, refuse, unreadable};
 use super::table::{Heading, same_name};
 use super::unicode::utf8;
-use crate::domain::tools::ids::parse_uuid;
+use crate::base::ids::parse_uuid;
 use crate::error::{Error, Result};
 
 /// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.

@@ -4,7 +4,7 @@ use std::io::{self, BufRead, Read};
 
 use super::limits::exceeded;
 use super::unicode::{MARK, SAVE_AS};
-use crate::domain::tools::text::abbreviate;
+use crate::base::text::abbreviate;
 use crate::error::{Error, Result};
 
 /// A reader that skips empty lines.

@@ -7,7 +7,7 @@ use std::io::BufRead;
 
 use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
 use super::records::Records;
-use crate::domain::tools::text::{abbreviate, counted};
+use crate::base::text::{abbreviate, counted};
 use crate::error::Result;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

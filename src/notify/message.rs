@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 
 use serde_json::{Value, json};
 
+use crate::base::text::{counted, escape_terminal};
 use crate::domain::alert::{Alert, Event};
-use crate::domain::tools::text::{counted, escape_terminal};
 use crate::settings::WebhookFormat;
 
 /// Teams accepts about 28 KB, which is the lowest limit.

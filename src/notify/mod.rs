@@ -9,17 +9,17 @@ mod post;
 use std::time::Duration;
 
 use self::post::Failure;
-use crate::context::Context;
+use crate::base::time_window::Window;
 use crate::domain::alert::{Alert, Event, Posted, Problem};
 use crate::domain::check::State;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::window::Window;
 use crate::error::{Error, ExitStatus, Result};
-use crate::launch::Launch;
+use crate::invocation::suggest::command;
+use crate::output::terminal::Console;
+use crate::session::context::Context;
+use crate::session::launch::Launch;
 use crate::settings::{Webhook, configured_redactor, fleet_profiles};
-use crate::store::service::incident;
-use crate::ui::Console;
+use crate::store::service::health::incident;
 
 /// The timeout for each visit to the database.
 const DATABASE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,6 +1,6 @@
 //! Probes the participants of sagas, repairs them, and records their problems as findings.
 
-pub mod ask;
-pub mod book;
+pub mod findings;
+pub mod probe;
 pub mod process;
 pub mod repair;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
-use crate::domain::tools::text::{escape_terminal, first_line};
+use crate::base::text::{escape_terminal, first_line};
 use crate::settings::Env;
 
 const LONGEST_OUTPUT: u64 = 64 * 1024;

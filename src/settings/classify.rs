@@ -11,12 +11,12 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::file::{Fault, key_problems};
+use crate::base::glob::Glob;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::judgement::{
     ExceptionName, Judge, Limits, Override, Pattern, RULES, Rule, StatusCondition, Verdict,
 };
 use crate::domain::signature::ErrorSignature;
-use crate::domain::tools::glob::Glob;
 
 /// A rule as written; each condition is one value or a list of them.
 #[derive(Clone, Debug, Default, Deserialize)]

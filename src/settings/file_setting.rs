@@ -5,8 +5,8 @@
 
 use std::sync::Arc;
 
-use crate::domain::printed::command;
 use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 
 #[derive(Clone, Debug)]
 pub struct FileSetting<T> {

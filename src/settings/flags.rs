@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::domain::printed::Connection;
+use crate::base::time_input::parse_duration;
 use crate::domain::redact::command_line::redact_url;
-use crate::domain::tools::time_input::parse_duration;
+use crate::invocation::suggest::Connection;
 
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Connection")]

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::origin::{Origin, Sourced};
-use crate::domain::tools::text::escape_terminal;
+use crate::base::text::escape_terminal;
 use crate::error::{Error, Result};
 
 /// The server keeps limits as milliseconds in an `int4`.

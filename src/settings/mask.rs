@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::domain::tools::text::escape_terminal;
+use crate::base::text::escape_terminal;
 
 pub(super) const MASK: &str = "***";
 

@@ -27,13 +27,16 @@ mod parameters;
 mod passfile;
 mod problems;
 mod profile;
-mod resolve;
+pub mod resolve;
 mod retention;
 mod saga;
 mod server_options;
 mod servers;
 mod service_file;
 mod target;
+#[cfg(test)]
+#[cfg(unix)]
+mod tests;
 mod tls;
 mod url_source;
 mod variables;
@@ -58,7 +61,3 @@ pub use target::ConnectTarget;
 pub use tls::{RootCertificates, SslMode};
 pub use variables::{ASKS_FOR_COMPLETIONS, PARENT_OPERATION, PARENT_SERVER, VARIABLES};
 pub use webhook::{Webhook, WebhookFormat};
-
-#[cfg(test)]
-#[cfg(unix)]
-mod tests;

@@ -1,8 +1,8 @@
 //! Collects configuration problems. `config check` shows all of them; other commands show the
 //! first.
 
-use crate::domain::printed::command;
 use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 
 /// Problems in the order in which they were found.
 #[derive(Debug, Default)]

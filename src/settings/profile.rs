@@ -12,8 +12,8 @@ use super::flags::SettingsFlags;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
 use super::target::ConnectTarget;
-use crate::domain::printed::command;
 use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
 
 #[derive(Debug)]
 pub(super) struct Profile {

@@ -4,19 +4,17 @@ use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-use super::channel_binding;
 use super::command::SecretCommand;
 use super::env::Env;
 use super::lookup::Lookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
-use super::passfile;
 use super::problems::Problems;
-use super::server_options;
 use super::servers::{self, Host, Server, WantedServer};
 use super::tls::{self, RootCertificates, SslMode, Tls};
 use super::variables::PARENT_SERVER;
-use crate::domain::tools::text::escape_terminal;
+use super::{channel_binding, passfile, server_options};
+use crate::base::text::escape_terminal;
 use crate::error::{Error, Result};
 
 /// Servers, a database and a login. Displays as `user@host:port/database` plus any explicit

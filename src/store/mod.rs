@@ -70,13 +70,6 @@
 //! planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans. A
 //! report that has to scan can stop early in a very large table: see `service/parts.rs`.
 
-/// The text of a file, by its path below `src/store`.
-macro_rules! sql {
-    ($file:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/", $file))
-    };
-}
-
 /// Declares [`Query`] constants, and registers them for the tests.
 macro_rules! queries {
     ($($vis:vis $name:ident = $parts:expr $(, needs: [$($need:expr),+])? $(, tables: [$($table:expr),+])?;)+) => {$(
@@ -90,10 +83,11 @@ macro_rules! queries {
     )+};
 }
 
+pub mod operator;
 pub mod postgres;
-pub mod record;
 pub mod service;
 
+pub use operator::audited::{Begun, Next, Settled};
 pub use postgres::cancel::cancel;
 pub use postgres::change::{AuditedTx, Mode, Request};
 pub use postgres::depth::Depth;
@@ -102,4 +96,3 @@ pub use postgres::query::Query;
 pub use postgres::read::{Decoded, ReadTx, Unreadable};
 pub use postgres::session::{Limits, Store};
 pub use postgres::statement::Statement;
-pub use record::audited::{Begun, Next, Settled};

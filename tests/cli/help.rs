@@ -93,7 +93,7 @@ fn every_command_that_does_something_has_an_example() {
         .collect();
     assert!(
         lacking.is_empty(),
-        "write one into src/help/examples.txt for: {lacking:?}"
+        "write one into src/cli/help/examples.txt for: {lacking:?}"
     );
 }
 

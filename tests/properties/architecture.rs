@@ -4,91 +4,50 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use regex_lite::Regex;
 use whizbang::testing::Query;
 
-/// The other modules that each module may use, lowest layer first. Every module may use `error`.
-const MAY_KNOW: [(&str, &[&str]); 21] = [
+/// The lowest layers. Each may use those before it, and every other module may use all of them.
+const FOUNDATIONS: [&str; 3] = ["error", "base", "invocation"];
+
+/// The other modules that each module may use, lowest layer first.
+#[rustfmt::skip]
+const MAY_USE: [(&str, &[&str]); 15] = [
     ("domain", &[]),
-    ("error", &[]),
-    ("input", &["domain"]),
+    ("input", &[]),
     ("settings", &["domain", "input"]),
-    ("view", &["domain"]),
-    ("ui", &["domain", "view"]),
+    ("output", &[]),
     ("store", &["domain", "settings"]),
-    ("globals", &["domain", "settings", "view"]),
-    ("flags", &["domain", "input", "settings", "ui"]),
-    (
-        "context",
-        &["domain", "globals", "settings", "store", "ui", "view"],
-    ),
-    (
-        "changes",
-        &[
-            "context", "domain", "flags", "input", "settings", "store", "ui", "view",
-        ],
-    ),
-    (
-        "sagas",
-        &["changes", "context", "domain", "flags", "settings", "store"],
-    ),
-    (
-        "checks",
-        &["context", "domain", "settings", "store", "view"],
-    ),
-    (
-        "launch",
-        &[
-            "context", "domain", "globals", "input", "settings", "store", "ui",
-        ],
-    ),
-    (
-        "fleet",
-        &[
-            "context", "domain", "input", "launch", "settings", "ui", "view",
-        ],
-    ),
-    (
-        "notify",
-        &[
-            "context", "domain", "input", "launch", "settings", "store", "ui",
-        ],
-    ),
+    ("flags", &["domain", "input", "output", "settings"]),
+    ("session", &["domain", "flags", "input", "output", "settings", "store"]),
+    ("reporting", &["domain", "flags", "output", "session", "settings", "store"]),
+    ("changes", &["domain", "flags", "input", "output", "session", "settings", "store"]),
+    ("sagas", &["changes", "domain", "flags", "session", "settings", "store"]),
+    ("health", &["domain", "output", "session", "store"]),
+    ("notify", &["domain", "input", "output", "session", "settings", "store"]),
     ("demo", &["domain", "settings", "store"]),
-    (
-        "commands",
-        &[
-            "changes", "checks", "sagas", "context", "demo", "domain", "flags", "fleet", "globals",
-            "input", "settings", "store", "ui", "view",
-        ],
-    ),
-    ("help", &["domain", "ui", "view"]),
-    (
-        "cli",
-        &[
-            "commands", "context", "domain", "globals", "help", "settings", "ui",
-        ],
-    ),
-    (
-        "run",
-        &[
-            "changes", "cli", "commands", "context", "domain", "fleet", "globals", "help",
-            "launch", "notify", "settings", "store", "ui", "view",
-        ],
-    ),
+    ("commands", &[
+        "changes", "demo", "domain", "flags", "health", "input", "output", "reporting", "sagas",
+        "session", "settings", "store",
+    ]),
+    ("cli", &[
+        "changes", "commands", "domain", "flags", "notify", "output", "reporting", "session",
+        "settings", "store",
+    ]),
 ];
 
 /// The only modules of `store` that may use `settings`.
-const KNOW_SETTINGS: [&str; 6] = [
+const USE_SETTINGS: [&str; 6] = [
     "store/postgres/cancel",
     "store/postgres/connect",
     "store/postgres/pooler",
     "store/postgres/progress",
     "store/postgres/session",
-    "store/service/choice",
+    "store/service/read",
 ];
 
 /// The layers of `store`. Each may use those before it.
-const STORE_LAYERS: [&str; 3] = ["postgres", "service", "record"];
+const STORE_LAYERS: [&str; 3] = ["postgres", "service", "operator"];
 
 struct Source {
     /// The path of the module below `src`, such as `store/service/streams`.
@@ -100,6 +59,13 @@ struct Source {
 impl Source {
     fn module(&self) -> &str {
         self.name.split('/').next().unwrap()
+    }
+
+    fn without_tests(&self) -> &str {
+        if self.name.split('/').any(|module| module == "tests") {
+            return "";
+        }
+        self.code.split("#[cfg(test)]").next().unwrap()
     }
 }
 
@@ -177,44 +143,42 @@ fn a_module_with_submodules_is_a_mod_rs() {
     );
 }
 
+/// The other modules that `module` may use, or `None` if it is in no layer.
+fn allowed_modules(module: &str) -> Option<Vec<&'static str>> {
+    if let Some(level) = FOUNDATIONS.iter().position(|name| *name == module) {
+        return Some(FOUNDATIONS[..level].to_vec());
+    }
+
+    let (_, allowed) = MAY_USE.iter().find(|(name, _)| *name == module)?;
+    Some([&FOUNDATIONS, *allowed].concat())
+}
+
 #[test]
 fn dependencies_point_one_way() {
     let mut wrong = Vec::new();
     for source in sources() {
         let module = source.module();
-        let Some((_, allowed)) = MAY_KNOW.iter().find(|(name, _)| *name == module) else {
+        let Some(allowed) = allowed_modules(module) else {
             assert!(
                 ["lib", "main"].contains(&module),
-                "{module} is in no layer: add it to MAY_KNOW"
+                "{module} is in no layer: add it to MAY_USE"
             );
             continue;
         };
 
         // A unit test may use modules that the code under test must not use.
-        let is_test = source.name.ends_with("/tests");
-        let tests = if is_test {
-            0
-        } else {
-            source
-                .code
-                .find("#[cfg(test)]")
-                .unwrap_or(source.code.len())
-        };
-
-        for named in named_modules(&source.code[..tests]) {
-            if named != module && named != "error" && !allowed.contains(&named) {
-                wrong.push(format!("{} knows {named}", source.name));
+        for named in named_modules(source.without_tests()) {
+            if named != module && !allowed.contains(&named) {
+                wrong.push(format!("{} uses {named}", source.name));
             }
         }
 
-        let knows_settings = named_modules(&source.code).contains("settings");
-        if module == "store"
-            && knows_settings
-            && !KNOW_SETTINGS
-                .iter()
-                .any(|name| source.name.starts_with(name))
-        {
-            wrong.push(format!("{} knows settings", source.name));
+        let uses_settings = named_modules(&source.code).contains("settings");
+        let may_use_settings = USE_SETTINGS
+            .iter()
+            .any(|name| source.name.starts_with(name));
+        if module == "store" && uses_settings && !may_use_settings {
+            wrong.push(format!("{} uses settings", source.name));
         }
     }
 
@@ -223,8 +187,8 @@ fn dependencies_point_one_way() {
 
 #[test]
 fn each_layer_may_use_only_the_layers_below_it() {
-    for (level, (name, allowed)) in MAY_KNOW.iter().enumerate() {
-        let below = &MAY_KNOW[..level];
+    for (level, (name, allowed)) in MAY_USE.iter().enumerate() {
+        let below = &MAY_USE[..level];
         let up = allowed
             .iter()
             .find(|other| !below.iter().any(|(module, _)| module == *other));
@@ -331,13 +295,13 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 
 /// The statements that lock or write rows of a work table, or take the image of whole rows.
 const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
-    "record/images/inbox.sql",
-    "service/writes/compared/inbox_split.sql",
+    "operator/images/inbox.sql",
+    "service/writes/result_check/inbox_split.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows/put_in_inbox.sql",
+    "service/writes/schedules/states.sql",
     "service/writes/trial::LOOK",
     "service/writes/trial::ROW",
-    "service/writes/work_rows/states.sql",
 ];
 
 #[test]
@@ -357,7 +321,7 @@ fn work_tables_are_read_only_through_their_shapes() {
                 .any(|table| work_tables.contains(&table.as_str()))
         })
         .map(|(name, _)| name)
-        .filter(|name| !name.starts_with("service/shapes/"))
+        .filter(|name| !name.starts_with("service/schema/shapes/"))
         .collect();
     assert_eq!(naming, ON_THE_REAL_WORK_TABLES);
 }
@@ -373,13 +337,13 @@ fn our_record_is_written_from_its_own_layer() {
     };
     let outside = statements()
         .into_iter()
-        .filter(|(name, text)| !name.starts_with("record/") && writes_record(text));
+        .filter(|(name, text)| !name.starts_with("operator/") && writes_record(text));
     let outside: Vec<String> = outside.map(|(name, _)| name).collect();
     assert_eq!(
         outside,
         [
-            "service/writes/bulk/reserve.sql",
-            "service/writes/bulk/unreserve.sql"
+            "service/writes/reservations/reserve.sql",
+            "service/writes/reservations/unreserve.sql"
         ]
     );
 }
@@ -497,7 +461,8 @@ fn only_the_terminal_layer_prints() {
         for word in words {
             // The package manager's output is redirected to standard error.
             let hands_over = source.name == "demo/packages" && word == "io::stderr()";
-            let allowed = source.module() == "ui" && word.starts_with("io::") || hands_over;
+            let allowed = source.name.starts_with("output/terminal") && word.starts_with("io::")
+                || hands_over;
             assert!(
                 allowed || !source.code.contains(word),
                 "{} has {word}",
@@ -511,8 +476,8 @@ fn only_the_terminal_layer_prints() {
 fn sql_is_written_only_in_declarations() {
     // Advice and scripts for a DBA are printed, never run.
     let printed = [
-        "store/record/migrate/plan",
-        "store/service/privileges",
+        "store/operator/migrate/plan",
+        "store/service/schema/privileges",
         "commands/doctor/",
         "domain/index_advice",
     ];
@@ -548,7 +513,7 @@ fn sql_is_written_only_in_declarations() {
             source.name
         );
 
-        let defines_shapes = source.name == "store/service/shapes";
+        let defines_shapes = source.name == "store/service/schema/shapes";
         if source.module() == "demo"
             || defines_shapes
             || printed.iter().any(|name| source.name.starts_with(name))
@@ -571,32 +536,32 @@ fn sql_is_written_only_in_declarations() {
     }
 }
 
+/// A file is included by the module that its folder is named after, or by a module next to it.
 #[test]
-fn every_sql_file_is_used_and_says_what_it_is_for() {
-    let code: String = sources().into_iter().map(|source| source.code).collect();
-    let mut wrong = Vec::new();
-    let sql = root().join("store");
-    let texts: Vec<String> = files(&sql, "sql")
-        .iter()
-        .map(|path| fs::read_to_string(path).unwrap())
-        .collect();
+fn every_sql_file_is_used_nearby_and_says_what_it_is_for() {
+    let included_path = Regex::new(r#"include_str!\(\s*"([^"]+\.sql)""#).unwrap();
+    let store = root().join("store");
 
-    for (path, text) in files(&sql, "sql").iter().zip(&texts) {
-        let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
-        if !code.contains(&format!("\"{name}\"")) {
-            wrong.push(format!("{name} is not included anywhere"));
+    let mut included = BTreeSet::new();
+    for file in files(&store, "rs") {
+        let code = fs::read_to_string(&file).unwrap();
+        let paths = included_path.captures_iter(&code);
+        included.extend(paths.map(|found| file.with_file_name(&found[1])));
+    }
+
+    let mut wrong = Vec::new();
+    for path in files(&store, "sql") {
+        if !included.contains(&path) {
+            wrong.push(format!("{} is not included nearby", path.display()));
         }
 
-        let comments = text
-            .lines()
-            .take_while(|line| line.starts_with("--"))
-            .count();
-        if comments == 0 && text.lines().count() > 1 {
-            wrong.push(format!("{name} does not say what it is for"));
+        let text = fs::read_to_string(&path).unwrap();
+        if !text.starts_with("--") && text.lines().count() > 1 {
+            wrong.push(format!("{} does not say what it is for", path.display()));
         }
     }
 
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_eq!(wrong, Vec::<String>::new());
 }
 
 /// Registering a query counts as a use, so the compiler can't report unused ones.

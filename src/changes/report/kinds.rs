@@ -3,10 +3,10 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::changes::assessment::Group;
+use crate::changes::engine::assessment::Group;
 use crate::domain::change::{Action, Outcome};
-use crate::store::record::bulk::ResultGroup;
-use crate::view::{Cell, Column, Field, Kind, Shape};
+use crate::output::format::{Cell, Column, Field, Kind, Shape};
+use crate::store::operator::bulk::ResultGroup;
 
 pub struct ItemRow {
     pub(super) action: Action,

@@ -1,33 +1,36 @@
 //! Prints a change, before and after it is made. Only this module knows the released output
 //! formats.
 
+pub mod closing;
 mod kinds;
 mod preview;
+pub mod subject;
+pub mod warnings;
 
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use self::closing::{Subtotals, follow_up, totals};
 use self::kinds::{ItemRow, ResultRow};
 pub use self::kinds::{KIND, PLAN, PREVIEW, RESULTS};
 pub(super) use self::preview::Preview;
-use super::assessment::Assessment;
-use super::closing::{Subtotals, follow_up, totals};
-use super::outcome::{HANDED_OVER, as_reported, status};
-use super::warnings::Warnings;
-use crate::context::Context;
+use self::warnings::Warnings;
+use super::engine::assessment::Assessment;
+use super::engine::outcome::{HANDED_OVER, as_reported, status};
 use crate::domain::change::{Action, ItemResult, NOT_FOUND, Outcome, Tally};
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::example::Example;
-use crate::domain::printed::command;
+use crate::domain::group_example::Example;
 use crate::domain::signature::masked;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::output::format::{Format, Kind, Layout, Summary};
+use crate::output::terminal::Console;
+use crate::session::context::Context;
 use crate::store::Settled;
-use crate::store::record::bulk::{self, ResultGroup};
-use crate::ui::Console;
-use crate::view::{Format, Kind, Layout, Summary};
+use crate::store::operator::bulk::{self, ResultGroup};
 
 /// A person sees up to this many results one by one, whether ids or a filter selected them.
 pub(super) const FEW: usize = 10;

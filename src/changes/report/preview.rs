@@ -5,14 +5,14 @@ use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
 use super::{ItemReport, Stage, is_for_people, lists_items, previewed};
-use crate::changes::assessment::Assessment;
-use crate::context::Context;
+use crate::base::text::escape_terminal;
+use crate::changes::engine::assessment::Assessment;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
+use crate::output::format::{Format, Summary};
+use crate::session::context::Context;
 use crate::store::Settled;
-use crate::view::{Format, Summary};
 
 pub(in crate::changes) struct Preview<'a> {
     pub action: Action,

@@ -1,33 +1,33 @@
 //! Rebuilds the verb of a stored plan.
 
-use super::disposition::{Author, DispositionGuard};
-use super::erase::Erasing;
-use super::give_up::giving_up;
-use super::handover::Handover;
-use super::hold::Holding;
+use super::dead_letters::give_up::giving_up;
+use super::dead_letters::hold::Holding;
+use super::dead_letters::note::{NoteOptions, Noting};
+use super::dead_letters::purge::{OwnerGuard, Purging};
+use super::dead_letters::restore::Restoring;
+use super::dead_letters::sweep::Sweeping;
+use super::dead_letters::unhold::Unholding;
+use super::dead_letters::{Author, DispositionGuard, release_cohort, retry_by_service};
+use super::erase_stream::Erasing;
+use super::guards::handover::Handover;
+use super::guards::rerun::RerunGuard;
 use super::import::importing;
-use super::note::{NoteOptions, Noting};
-use super::park::{ParkOptions, Parking, ResetFlag};
-use super::promote::Promoting;
-use super::purge::{OwnerGuard, Purging};
 use super::replay::replaying;
-use super::rerun::RerunGuard;
-use super::resolve::Resolving;
-use super::restore::Restoring;
-use super::retry::{RetryOptions, Retrying};
-use super::sweep::Sweeping;
+use super::resolve_finding::Resolving;
 use super::undo::undoing;
-use super::unhold::Unholding;
-use super::unpark::Unparking;
-use super::{release, release_cohort, retry_by_service};
-use crate::changes::any_verb::AnyVerb;
-use crate::changes::work::Guards;
-use crate::changes::work::retention::RetentionFlag;
-use crate::context::Context;
+use super::work_rows::park::{ParkOptions, Parking, ResetFlag};
+use super::work_rows::promote::Promoting;
+use super::work_rows::release_lease;
+use super::work_rows::retry::{RetryOptions, Retrying};
+use super::work_rows::unpark::Unparking;
+use crate::changes::engine::any_verb::AnyVerb;
+use crate::changes::verbs::work_rows::Guards;
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::domain::change::Action;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded::options;
+use crate::session::context::Context;
 use crate::store::Request;
 
 /// Fails with schema (7) if an option is missing or cannot be read.
@@ -75,7 +75,10 @@ pub async fn from_plan(
                 rerun,
             ))
         }
-        Action::Release => Box::new(release::Releasing::new(retention, Guards::recorded(plan)?)),
+        Action::Release => Box::new(release_lease::Releasing::new(
+            retention,
+            Guards::recorded(plan)?,
+        )),
         Action::Replay => Box::new(replaying(plan, &context.settings)?),
         Action::Hold => Box::new(Holding {
             options: options(plan)?,

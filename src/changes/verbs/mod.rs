@@ -4,33 +4,14 @@
 //! A command builds its verb from flags. [`from_plan()`] rebuilds it from the parameters of a
 //! recorded plan.
 
-mod closed_sagas;
-pub mod disposition;
-pub mod erase;
+pub mod dead_letters;
+pub mod erase_stream;
 mod from_plan;
-pub mod give_up;
-pub mod handover;
-pub mod hold;
+pub mod guards;
 pub mod import;
-pub mod import_check;
-mod import_csv;
-pub mod import_file;
-pub mod note;
-mod others;
-pub mod park;
-pub mod promote;
-pub mod purge;
-pub mod release;
-pub mod release_cohort;
 pub mod replay;
-pub mod rerun;
-pub mod resolve;
-pub mod restore;
-pub mod retry;
-pub mod retry_by_service;
-pub mod sweep;
+pub mod resolve_finding;
 pub mod undo;
-pub mod unhold;
-pub mod unpark;
+pub mod work_rows;
 
 pub use self::from_plan::from_plan;

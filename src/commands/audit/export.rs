@@ -2,12 +2,12 @@
 
 use clap::Args;
 
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
-use crate::flags::moment::bound;
-use crate::store::record::audit::{self, Record};
-use crate::ui::output_failure;
-use crate::view::{Column, Format, Kind, Shape, Summary};
+use crate::flags::time::bound;
+use crate::output::format::{Column, Format, Kind, Shape, Summary};
+use crate::output::terminal::output_failure;
+use crate::session::context::Context;
+use crate::store::operator::audit::{self, Record};
 
 /// Records per query. This is small because record bodies can be long.
 const CHUNK: i64 = 100;

@@ -5,23 +5,23 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
-use crate::commands::listing::{self, After, PageFlags};
-use crate::commands::looks;
-use crate::commands::next_steps::{self, Step};
-use crate::context::Context;
+use crate::base::glob::Glob;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
+use crate::base::text::first_line;
 use crate::domain::change::Action;
-use crate::domain::order::{TimeOrder, TimePlace};
-use crate::domain::printed::command;
 use crate::domain::scope::Scope;
-use crate::domain::tools::glob::Glob;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::first_line;
+use crate::domain::sort_order::{TimeOrder, TimePlace};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::moment::bound;
-use crate::store::record::audit::{self, Operation, OperationFilter};
+use crate::flags::time::bound;
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, InService, Kind, Shape, Shown};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::next_steps::{self, Step};
+use crate::reporting::view_log;
+use crate::session::context::Context;
+use crate::store::operator::audit::{self, Operation, OperationFilter};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
@@ -207,7 +207,7 @@ fn result(row: &Operation) -> String {
 /// `5 replayed, 3 skipped`.
 pub(in crate::commands) fn counts(row: &Operation) -> String {
     if row.action == Action::Look.name() {
-        return looks::count(&row.selection);
+        return view_log::count(&row.selection);
     }
 
     let past = row.action.parse().map_or("done", Action::past);

@@ -1,17 +1,17 @@
 //! `whizbang audit ..`: who did what to which message, and whether the audit log is intact.
 
-pub mod changes;
 pub mod export;
 pub mod list;
 pub mod prune;
+pub mod row_changes;
 pub mod show;
 pub mod verify;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {

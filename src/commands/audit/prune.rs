@@ -10,17 +10,17 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::base::text::counted;
+use crate::base::time_input::parse_duration;
 use crate::changes::OneStep;
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::text::counted;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::settings::LEAST_RETENTION;
-use crate::store::record::retention::{self, Part, PartKey, PrunedPart};
+use crate::store::operator::retention::{self, Part, PartKey, PrunedPart};
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
 
 /// Limits per transaction, which keep both the transaction and its audit record short.

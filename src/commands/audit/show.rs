@@ -6,22 +6,22 @@ use clap::Args;
 use serde_json::{Map, Value};
 use uuid::Uuid;
 
-use super::changes::changes;
-use crate::changes::approver;
-use crate::commands::looks::{self, LookFlags, ViewedMessages};
-use crate::commands::payload::Payload;
-use crate::context::Context;
+use super::row_changes::changes;
+use crate::base::text::counted;
+use crate::changes::consent::approver;
 use crate::domain::change::Action;
-use crate::domain::order::TimeOrder;
-use crate::domain::printed::{command, quote};
-use crate::domain::tools::text::counted;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
-use crate::store::record::audit::{self, Item, Operation, OperationFilter};
-use crate::store::record::bulk;
-use crate::store::record::retention::{self, Pruned};
-use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
+use crate::reporting::payload::Payload;
+use crate::reporting::view_log::{self, LookFlags, ViewedMessages};
+use crate::session::context::Context;
+use crate::store::operator::audit::{self, Item, Operation, OperationFilter};
+use crate::store::operator::bulk;
+use crate::store::operator::retention::{self, Pruned};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help("IDs of operations, or of the messages, dead letters or \
@@ -135,7 +135,7 @@ impl Show {
                         more.push(format!(
                             "{}: {}",
                             operation.operation_id,
-                            looks::describe_selection(&operation.selection)
+                            view_log::describe_selection(&operation.selection)
                         ));
                     }
 

@@ -4,15 +4,15 @@
 use clap::Args;
 use uuid::Uuid;
 
-use crate::context::Context;
+use crate::base::instant::Instant;
 use crate::domain::audit_chain::{Break, Chain};
-use crate::domain::printed::command;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::terminal::Progress;
+use crate::session::context::Context;
 use crate::store::Store;
-use crate::store::record::audit::{self, Difference, Record};
-use crate::ui::Progress;
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::store::operator::audit::{self, Difference, Record};
 
 /// Records per query. This is small because record bodies can be long.
 const CHUNK: i64 = 100;

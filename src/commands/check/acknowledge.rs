@@ -8,15 +8,15 @@ use serde_json::json;
 
 use super::run::names;
 use crate::changes::{OneStep, Prompt};
-use crate::checks::judge::Finding;
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::check::{State, numbers};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
 use crate::error::{Error, Result};
-use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
+use crate::flags::time::Moment;
+use crate::health::evaluate::Finding;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge")]

@@ -5,15 +5,17 @@ use std::cmp::Reverse;
 
 use serde_json::json;
 
-use crate::checks::judge::Finding;
-use crate::context::Context;
 use crate::domain::alert::{Alert, Problem};
 use crate::domain::check::{Measured, Range, State, Unit, Value, perfdata, plain};
-use crate::domain::printed::Command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::fleet::Fleet;
-use crate::ui::Console;
-use crate::view::{Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown};
+use crate::health::evaluate::Finding;
+use crate::invocation::suggest::Command;
+use crate::output::format::{
+    Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown,
+};
+use crate::output::terminal::Console;
+use crate::session::context::Context;
+use crate::session::fleet::Fleet;
 
 /// Prints the findings and returns the exit code of the worst.
 pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {

@@ -5,21 +5,20 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 
-use super::acknowledge;
-use super::report;
-use crate::checks::cache::CheckOptions;
-use crate::checks::judge::{Finding, ThresholdOverrides, chosen};
-use crate::checks::probes::{PROBES, Probe};
-use crate::checks::round;
-use crate::commands::depth;
-use crate::context::Context;
+use super::{acknowledge, report};
+use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::State;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
-use crate::fleet::{Answer, Fleet};
+use crate::health::cache::CheckOptions;
+use crate::health::checks::{PROBES, Probe};
+use crate::health::evaluate::{Finding, ThresholdOverrides, chosen};
+use crate::health::run;
+use crate::reporting::partial_reads;
+use crate::session::context::Context;
+use crate::session::fleet::{Answer, Fleet};
 use crate::store::Depth;
 
 #[derive(Args, Clone, Debug)]
@@ -128,9 +127,9 @@ impl Check {
         let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
         let for_people = fleet.console.layout().is_for_people();
         let answers = fleet.ask(async |context| {
-            depth::choose(context, for_people)?;
+            partial_reads::choose(context, for_people)?;
             let findings = self.conclusive_findings(context, &probes, &overrides).await;
-            depth::warn(context);
+            partial_reads::warn(context);
             findings
         });
 
@@ -187,7 +186,7 @@ impl Check {
             named,
             ..CheckOptions::of(context, self.min_attempts)
         };
-        let rounds = round::run_checks(&mut context.store, &options, probes, overrides).await?;
+        let rounds = run::run_checks(&mut context.store, &options, probes, overrides).await?;
         context.adopt_server_clock();
 
         Ok(rounds

@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use clap_complete::engine::{CompletionCandidate, complete};
 
 use super::values::{Completer, with_values};
-use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
+use crate::base::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{Env, SettingsFlags};
 
 const DESCRIPTION_WIDTH: usize = 80;

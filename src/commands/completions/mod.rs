@@ -13,9 +13,9 @@ use clap_complete::Shell;
 
 pub use answer::answer;
 
-use crate::domain::printed::program;
 use crate::error::{ExitStatus, Result};
-use crate::ui::Console;
+use crate::invocation::suggest::program;
+use crate::output::terminal::Console;
 
 #[derive(Args, Clone, Debug)]
 pub struct Completions {

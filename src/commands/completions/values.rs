@@ -9,22 +9,22 @@ use std::time::Duration;
 use clap_complete::engine::{ArgValueCandidates, CompletionCandidate};
 use tokio::time::Instant as Clock;
 
+use crate::base::text::first_line;
+use crate::base::time_input::parse_duration;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::cause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::invariant::BuiltIn;
-use crate::domain::order::TimeOrder;
 use crate::domain::scope::Scope;
-use crate::domain::tools::text::first_line;
-use crate::domain::tools::time_input::parse_duration;
+use crate::domain::sort_order::TimeOrder;
 use crate::error::Result;
+use crate::output::format::{short_error, short_type};
 use crate::settings::{Env, Settings, SettingsFlags, fleet_names, resolve, usable_profiles};
-use crate::store::record::audit::{self, Operation, OperationFilter};
+use crate::store::operator::audit::{self, Operation, OperationFilter};
+use crate::store::service::dead_letters::{self, totals};
 use crate::store::service::streams::{self, BlockedFilter};
-use crate::store::service::{dead_letter_totals, dead_letters};
 use crate::store::{Decoded, Limits, ReadTx, Store};
-use crate::view::{short_error, short_type};
 
 /// The timeout for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
@@ -195,7 +195,7 @@ async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCa
     match values {
         ValueKind::Services => Ok(vec![offer(&tx.capabilities().service, "")]),
         ValueKind::Reasons => {
-            let totals = dead_letter_totals::count(tx, None, false)
+            let totals = totals::count(tx, None, false)
                 .await?
                 .unrecovered_by_reason();
             let about = |count| {

@@ -4,10 +4,10 @@ use clap::Args;
 use serde_json::json;
 
 use crate::error::{ExitStatus, Result};
-use crate::globals::Globals;
+use crate::flags::global::Globals;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::output::terminal::Console;
 use crate::settings::{self, Env, Finding, Severity};
-use crate::ui::Console;
-use crate::view::{Column, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Check {}

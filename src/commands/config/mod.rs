@@ -6,9 +6,9 @@ pub mod show;
 use clap::Subcommand;
 
 use crate::error::{ExitStatus, Result};
-use crate::globals::Globals;
+use crate::flags::global::Globals;
+use crate::output::terminal::Console;
 use crate::settings::Env;
-use crate::ui::Console;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

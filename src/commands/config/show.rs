@@ -3,10 +3,10 @@
 use clap::Args;
 
 use crate::error::{ExitStatus, Result};
-use crate::globals::Globals;
+use crate::flags::global::Globals;
+use crate::output::format::{Column, Kind, Shape, Summary, wrap};
+use crate::output::terminal::Console;
 use crate::settings::{Env, SettingRow, resolve};
-use crate::ui::Console;
-use crate::view::{Column, Kind, Shape, Summary, wrap};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {

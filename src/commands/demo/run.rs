@@ -6,13 +6,13 @@ use anyhow::Context;
 use clap::{Args, Subcommand};
 
 use super::{server, tour, work};
-use crate::demo::place::DemoPaths;
-use crate::domain::printed::command;
-use crate::domain::tools::time_input::parse_duration;
+use crate::base::time_input::parse_duration;
+use crate::demo::files::DemoPaths;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::output::format::Format;
+use crate::output::terminal::Console;
 use crate::settings::Env;
-use crate::ui::Console;
-use crate::view::Format;
 
 #[derive(Args, Clone, Debug)]
 pub struct Demo {

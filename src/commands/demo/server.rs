@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use serde_json::Map;
 
+use crate::demo::files::DemoPaths;
 use crate::demo::incident;
 use crate::demo::packages::{self, Installation, Package};
-use crate::demo::place::DemoPaths;
 use crate::demo::server::{Binaries, Listen, Server, ServerSpec, Status, status};
-use crate::domain::printed::program;
 use crate::error::{ExitStatus, Result};
-use crate::ui::{Console, confirm};
-use crate::view::{Column, Kind, Shape};
+use crate::invocation::suggest::program;
+use crate::output::format::{Column, Kind, Shape};
+use crate::output::terminal::{Console, confirm};
 
 /// How long the server may take to end its sessions.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);

@@ -14,10 +14,9 @@ use super::work::TIME_LIMIT;
 use crate::demo::incident;
 use crate::demo::server::Server;
 use crate::demo::work::{Until, work};
-use crate::domain::printed;
-use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::ui::{Console, wait_for_enter};
+use crate::invocation::suggest::{self, command};
+use crate::output::terminal::{Console, wait_for_enter};
 
 /// The only configuration variables that a step inherits. Others could point it at a different
 /// database.
@@ -54,7 +53,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         let mut command = Command::new(&program);
         // A step gets no standard input, so that it cannot wait for an answer.
         command
-            .arg0(printed::program())
+            .arg0(suggest::program())
             .args(&words)
             .stdin(Stdio::null());
 
@@ -91,7 +90,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     let program = if env::var_os("CARGO").is_some() {
         "cargo run --"
     } else {
-        printed::program()
+        suggest::program()
     };
     console.print(&closing(program))?;
 
@@ -147,7 +146,7 @@ fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
     format!(
         "{gap}{bold}[{number}/{}] {why}{bold:#}\n{command}$ {} {}{command:#}\n",
         STEPS.len(),
-        printed::program(),
+        suggest::program(),
         line.join(" ")
     )
 }

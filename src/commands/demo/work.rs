@@ -7,14 +7,14 @@ use anyhow::Context;
 use serde_json::Map;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::demo::place::DemoPaths;
+use crate::base::duration::exact;
+use crate::demo::files::DemoPaths;
 use crate::demo::server::Server;
 use crate::demo::work::{self, Tally, Until};
-use crate::domain::printed::command;
-use crate::domain::tools::duration::exact;
 use crate::error::{Error, ExitStatus, Result};
-use crate::ui::Console;
-use crate::view::{Column, Kind, Shape};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape};
+use crate::output::terminal::Console;
 
 pub static KIND: Kind<Tally> = Kind {
     name: "demo-work",

@@ -3,13 +3,13 @@
 
 use clap::Args;
 
-use crate::context::Context;
+use crate::base::text::{first_line, truncate_width};
 use crate::domain::campaign::Cohort;
-use crate::domain::printed::command;
-use crate::domain::tools::text::{first_line, truncate_width};
 use crate::error::{ExitStatus, Result};
-use crate::store::service::campaigns;
-use crate::view::{Column, InService, Kind, Shape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, InService, Kind, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::campaigns;
 
 /// The width to which an error is cut when it follows a sentence.
 const ERROR_WIDTH: usize = 90;

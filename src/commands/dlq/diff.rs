@@ -4,19 +4,19 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
-use crate::commands::looks::{LookFlags, ViewedMessages};
-use crate::commands::payload::Payload;
-use crate::context::Context;
+use crate::base::ids::parse_uuid;
+use crate::base::json_diff::{Difference, Numbers, Side, differences};
+use crate::base::json_path::path_text;
 use crate::domain::incarnation::Incarnation;
-use crate::domain::printed::command;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::json_diff::{Difference, Numbers, Side, differences};
-use crate::domain::tools::json_path::path_text;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::service::bodies::{self, StoredBody};
-use crate::store::service::incarnations;
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::reporting::payload::Payload;
+use crate::reporting::view_log::{LookFlags, ViewedMessages};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::incarnations;
+use crate::store::service::messages::bodies::{self, StoredBody};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Column, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Diff {

@@ -4,28 +4,28 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 
-use crate::commands::judgements::judged_letters;
-use crate::commands::listing::{self, After, PageFlags};
-use crate::context::Context;
+use crate::base::cursor::Position;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
 use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::incarnation::scan_note;
 use crate::domain::judgement::Judgement;
-use crate::domain::printed::command;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::table_name;
-use crate::domain::tools::cursor::Position;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
-use crate::store::service::campaigns;
-use crate::store::service::capabilities::Capabilities;
-use crate::store::service::due::{self, DuePlace};
-use crate::store::service::instances;
+use crate::invocation::suggest::command;
+use crate::output::format::{self, Column, InService, Kind, Shape, Shown};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::verdicts::judged_letters;
+use crate::session::context::Context;
+use crate::store::service::dead_letters::campaigns;
+use crate::store::service::dead_letters::due::{self, DuePlace};
+use crate::store::service::health::instances;
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::{Decoded, ReadTx};
-use crate::view::{self, Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct Due {
@@ -201,7 +201,7 @@ impl listing::List for DueLetters {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn known(&self, (place, _): &Self::Row) -> Vec<(&'static str, view::Cell)> {
+    fn known(&self, (place, _): &Self::Row) -> Vec<(&'static str, format::Cell)> {
         vec![("due_at", place.due_at.into())]
     }
 

@@ -6,26 +6,26 @@ use clap::Args;
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::changes::bulk::BulkFlags;
+use crate::base::ids::parse_uuid;
+use crate::base::json_diff::{Difference, Numbers, Side, differences};
+use crate::base::json_path::path_text;
+use crate::base::text::{escape_terminal, truncate_width};
+use crate::changes::engine::bulk::BulkFlags;
 use crate::changes::verbs::replay::{Editing, Options, Replaying, object_to_uneditable};
 use crate::changes::{self, Chosen, Verb};
-use crate::commands::looks::ViewedMessages;
-use crate::commands::payload::redactor;
-use crate::context::Context;
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::printed::{command, quote};
 use crate::domain::redact::Redactor;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::json_diff::{Difference, Numbers, Side, differences};
-use crate::domain::tools::json_path::path_text;
-use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::ChangeFlags;
 use crate::input::limits::{MESSAGE_BYTES, read_file, read_text};
+use crate::invocation::suggest::{command, quote};
+use crate::output::terminal::{self, Draft};
+use crate::reporting::payload::redactor;
+use crate::reporting::view_log::ViewedMessages;
+use crate::session::context::Context;
 use crate::store::ReadTx;
 use crate::store::service::writes::edits;
-use crate::ui::{self, Draft};
 
 /// Changed values are truncated to this width when shown.
 const VALUE_WIDTH: usize = 60;
@@ -55,7 +55,7 @@ impl Edit {
         if let Some(draft) = &mut draft {
             draft.keep &= match &result {
                 Ok(conclusion) => conclusion.made.is_none(),
-                Err(error) => !ui::is_declined(error),
+                Err(error) => !terminal::is_declined(error),
             };
 
             if draft.keep {
@@ -263,8 +263,8 @@ impl Edit {
                     .warn(&format!("the body is not valid JSON: {why}")),
             }
 
-            if !ui::confirm("edit it again?")? {
-                return Err(ui::declined());
+            if !terminal::confirm("edit it again?")? {
+                return Err(terminal::declined());
             }
         }
     }

@@ -7,19 +7,19 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
+use crate::base::text::counted;
 use crate::changes::selection::Filter;
-use crate::commands::looks::{self, LookFlags};
-use crate::context::Context;
-use crate::domain::printed::{program, quote};
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::invocation::suggest::{program, quote};
+use crate::output::format::Format;
+use crate::output::terminal::Destination;
+use crate::reporting::view_log::{self, LookFlags};
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letter_copies::{self, Form, Place, csv_line};
 use crate::store::service::dead_letters;
-use crate::ui::Destination;
-use crate::view::Format;
+use crate::store::service::dead_letters::copies::{self, Form, Place, csv_line};
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -87,10 +87,10 @@ impl Export {
         };
         let admitted = context
             .store
-            .read(async |tx| dead_letter_copies::admitted(tx, &filter).await)
+            .read(async |tx| copies::admitted(tx, &filter).await)
             .await?;
         let all = async |tx: &mut ReadTx<'_>| {
-            dead_letter_copies::count(tx, &filter, only.as_deref(), &admitted).await
+            copies::count(tx, &filter, only.as_deref(), &admitted).await
         };
 
         // More dead letters may arrive before they are read, so a count of zero is treated as
@@ -103,11 +103,11 @@ impl Export {
             .filter(|count| *count > 0);
 
         let why = self.look.why(&context.settings);
-        looks::record(context, &why, "", selection, expected).await;
+        view_log::record(context, &why, "", selection, expected).await;
         if form == Form::Csv {
             let columns = context
                 .store
-                .read(async |tx| dead_letter_copies::columns(tx).await)
+                .read(async |tx| copies::columns(tx).await)
                 .await?;
             let mut heading = String::new();
             csv_line(
@@ -127,8 +127,7 @@ impl Export {
             let page = context
                 .store
                 .read(async |tx| {
-                    dead_letter_copies::page(tx, &filter, only.as_deref(), &admitted, form, place)
-                        .await
+                    copies::page(tx, &filter, only.as_deref(), &admitted, form, place).await
                 })
                 .await?;
             write(context, &page.text)?;

@@ -3,15 +3,15 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::give_up::giving_up;
-use crate::context::Context;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::dead_letters::give_up::giving_up;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct GiveUp {

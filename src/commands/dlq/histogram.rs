@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 
-use crate::commands::histogram::{self, Bar, GroupFlags};
-use crate::context::Context;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{Group, Order, Tally, age_name};
 use crate::domain::signature::{normalized, signature};
 use crate::domain::status::RecoveryStatus;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
-use crate::store::service::dead_letter_counts::{self, CountBy, Counted};
-use crate::store::service::tenants;
-use crate::view::{InService, Kind};
+use crate::output::format::{InService, Kind};
+use crate::reporting::histogram::{self, Bar, GroupFlags};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::counts::{self, CountBy, Counted};
+use crate::store::service::messages::tenants;
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {
@@ -136,9 +136,7 @@ impl Histogram {
                 };
 
                 match by.column() {
-                    Some(column) => {
-                        dead_letter_counts::count(tx, &filter, column, most, take).await?
-                    }
+                    Some(column) => counts::count(tx, &filter, column, most, take).await?,
                     None => tenants::count(tx, &filter, |group| tally.add(group)).await?,
                 }
 

@@ -3,19 +3,18 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::import::{Importing, scan};
-use crate::changes::verbs::import_check::check_values;
-use crate::changes::verbs::import_file;
-use crate::changes::verbs::rerun::RerunGuard;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::import::validate::check_values;
+use crate::changes::verbs::import::{Importing, file, scan};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 #[command(
@@ -46,11 +45,11 @@ pub struct Import {
 impl Import {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::Import, &self.change)?;
-        let file = import_file::open(&self.file, context.console)?;
+        let file = file::open(&self.file, context.console)?;
         let (lines, ids) = scan(context, &self.file, file).await?;
         let count = ids.len();
         if count == 0 {
-            let name = import_file::display_name(&self.file);
+            let name = file::display_name(&self.file);
             context.console.warn(&format!(
                 "{name} contains no dead letters, so there is nothing to import"
             ));

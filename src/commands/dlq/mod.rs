@@ -14,7 +14,6 @@ pub mod list;
 pub mod note;
 pub mod purge;
 pub mod release_cohort;
-mod reported;
 pub mod restore;
 pub mod retry_by_service;
 pub mod show;
@@ -23,9 +22,9 @@ pub mod unhold;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[allow(
     clippy::large_enum_variant,

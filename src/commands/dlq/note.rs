@@ -2,17 +2,17 @@
 
 use clap::Args;
 
+use crate::base::ids::parse_uuid;
+use crate::base::text::contains_control;
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::note::{NoteOptions, Noting};
-use crate::context::Context;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::dead_letters::note::{NoteOptions, Noting};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(override_usage = "whizbang dlq note [OPTIONS] [ID]... TEXT")]

@@ -6,18 +6,17 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::bulk::BulkFlags;
+use crate::base::time_input::parse_duration;
+use crate::changes::engine::bulk::BulkFlags;
 use crate::changes::selection::Filter;
-use crate::changes::verbs::purge::PurgeOptions;
-use crate::changes::verbs::purge::{OwnerGuard, Purging};
+use crate::changes::verbs::dead_letters::purge::{OwnerGuard, PurgeOptions, Purging};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 pub struct Purge {

@@ -6,20 +6,20 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::release_cohort::{CohortOptions, Releasing};
+use crate::base::time_input::parse_duration;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::dead_letters::release_cohort::{CohortOptions, Releasing};
+use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
-use crate::store::service::campaigns;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
+use crate::store::service::dead_letters::campaigns;
 
 #[derive(Args, Clone, Debug)]
 pub struct ReleaseCohort {

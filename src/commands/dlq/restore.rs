@@ -6,15 +6,15 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::restore::Restoring;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::dead_letters::restore::Restoring;
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 pub struct Restore {

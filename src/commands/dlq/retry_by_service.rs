@@ -3,16 +3,16 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::{Author, DispositionGuard};
-use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::retry_by_service::Retrying;
-use crate::context::Context;
+use crate::changes::verbs::dead_letters::retry_by_service::Retrying;
+use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
+use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
-use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
+use crate::flags::time::Moment;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct RetryByService {

@@ -6,30 +6,31 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
+use crate::base::text::{counted, first_line};
 use crate::changes::Subject;
 use crate::changes::verbs::replay::{Outlook, outlooks};
-use crate::commands::listing::placeholder;
-use crate::commands::looks::ViewedMessages;
-use crate::commands::next_steps::{self, Step};
-use crate::commands::other_ids;
-use crate::commands::payload::{Payload, PayloadFlags};
-use crate::context::Context;
 use crate::domain::campaign::Cohort;
 use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
-use crate::domain::incarnation::Incarnation;
-use crate::domain::incarnation::NEVER_RAN;
-use crate::domain::printed::command;
+use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::signature::signature;
 use crate::domain::tables::table_name;
-use crate::domain::tools::text::{counted, first_line};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
-use crate::store::service::bodies::StoredBody;
-use crate::store::service::campaigns;
-use crate::store::service::incarnations::{self, Copy, OtherSchemaCopies};
+use crate::invocation::suggest::command;
+use crate::output::format::{
+    Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type,
+};
+use crate::output::terminal::output_failure;
+use crate::reporting::listing::placeholder;
+use crate::reporting::next_steps::{self, Step};
+use crate::reporting::other_ids;
+use crate::reporting::payload::{Payload, PayloadFlags};
+use crate::reporting::view_log::ViewedMessages;
+use crate::session::context::Context;
+use crate::store::service::dead_letters::campaigns;
+use crate::store::service::dead_letters::incarnations::{self, Copy, OtherSchemaCopies};
+use crate::store::service::messages::bodies::StoredBody;
 use crate::store::{Decoded, ReadTx};
-use crate::ui::output_failure;
-use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {

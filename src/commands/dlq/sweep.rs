@@ -4,21 +4,21 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::changes::bulk::BulkFlags;
+use crate::base::text::contains_control;
+use crate::changes::engine::bulk::BulkFlags;
 use crate::changes::selection::Filter;
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::sweep::{SweepOptions, Sweeping};
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::dead_letters::sweep::{SweepOptions, Sweeping};
+use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("generations", |arg| arg.long("died-under")))]

@@ -3,15 +3,15 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::{Author, DispositionGuard};
-use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::unhold::Unholding;
-use crate::context::Context;
+use crate::changes::verbs::dead_letters::unhold::Unholding;
+use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
+use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
 use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Unhold {

@@ -1,7 +1,7 @@
 //! A finding of `doctor`, and the report of all of them.
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::view::{Column, Kind, Shape};
+use crate::output::format::{Column, Kind, Shape};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::finding::{Finding, Status};
-use crate::domain::printed::command;
 use crate::error::Result;
+use crate::invocation::suggest::command;
 use crate::store::ReadTx;
-use crate::store::service::privileges::{self, ConfiguredSql, Privilege, Purpose};
+use crate::store::service::schema::privileges::{self, ConfiguredSql, Privilege, Purpose};
 
 const CHECK: &str = "privileges";
 

@@ -2,8 +2,8 @@
 
 use super::finding::{Finding, Status};
 use crate::domain::diagnosis::{Problem, Topic};
-use crate::domain::printed::{Command, command};
 use crate::error::Result;
+use crate::invocation::suggest::{Command, command};
 use crate::store::ReadTx;
 use crate::store::service::health::{self, Extent};
 use crate::store::service::streams;

@@ -7,14 +7,14 @@ use serde_json::json;
 
 use super::finding::{Finding, KIND, Status, isolated};
 use super::{server, service};
-use crate::context::Context;
-use crate::domain::printed::command;
+use crate::base::text::counted;
 use crate::domain::scope::Scope;
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::migrate;
-use crate::store::service::capabilities::run_migrations;
-use crate::view::Summary;
+use crate::invocation::suggest::command;
+use crate::output::format::Summary;
+use crate::session::context::Context;
+use crate::store::operator::migrate;
+use crate::store::service::schema::capabilities::run_migrations;
 
 #[derive(Args, Clone, Debug)]
 pub struct Doctor {}

@@ -3,13 +3,13 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::finding::{Finding, Status, isolated};
-use crate::context::Context;
-use crate::domain::printed::command;
 use crate::error::Result;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::settings::Host;
 use crate::store::Store;
-use crate::store::postgres::names::quoted;
-use crate::store::service::doctor::{self, Server};
+use crate::store::postgres::quoting::quoted;
+use crate::store::service::health::doctor::{self, Server};
 
 /// Clocks closer than this count as equal.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);

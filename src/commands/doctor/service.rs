@@ -5,22 +5,20 @@ use std::time::Duration;
 
 use super::finding::{Finding, Status, isolated};
 use super::grants;
-use crate::context::Context;
-use crate::domain::diagnosis::Circumstances;
-use crate::domain::diagnosis::InstanceFacts;
-use crate::domain::printed::command;
+use crate::base::text::counted;
+use crate::domain::diagnosis::{Circumstances, InstanceFacts};
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::record::erasure;
-use crate::store::record::requests;
-use crate::store::service::capabilities::Capabilities;
-use crate::store::service::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
-use crate::store::service::instances;
-use crate::store::service::parts::{self, Part};
-use crate::store::service::privileges;
-use crate::store::service::rerun::PURGE_MARKERS;
+use crate::store::operator::{erasure, requests};
+use crate::store::service::health::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
+use crate::store::service::health::instances;
+use crate::store::service::messages::rerun::PURGE_MARKERS;
+use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::schema::privileges;
 use crate::store::service::streams::{self, BlockedFilter};
 
 /// The timeout for a search without an index.
@@ -94,7 +92,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     let found = store
         .read_of(service, async |tx| {
             let mut around = streams::circumstances(tx).await?;
-            if parts::bound(tx, Part::Outbox).is_some() {
+            if partial_reads::bound(tx, Part::Outbox).is_some() {
                 let gap = "the outbox is too large to check quickly for messages that are overdue \
                            for grouping; use `--thorough`";
                 return Ok(hindrances(&around, tx.capabilities(), Some(gap)));

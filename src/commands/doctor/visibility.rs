@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::finding::{Finding, Status};
 use crate::error::Result;
 use crate::store::ReadTx;
-use crate::store::service::visibility;
+use crate::store::service::health::visibility;
 
 pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let Some(standby) = visibility::standby(tx).await? else {

@@ -3,11 +3,12 @@
 use uuid::Uuid;
 
 use super::group::{self, Group};
+use crate::base::instant::Instant;
 use crate::domain::other_id::OtherId;
-use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::service::find::{Hit, Place};
-use crate::store::service::{dead_letters, other_ids, tenants, work_rows};
+use crate::store::service::messages::search::{Hit, Place};
+use crate::store::service::messages::{other_ids, tenants};
+use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
 
 /// The dead letters, rows and whatever else the id names.

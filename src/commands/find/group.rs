@@ -9,14 +9,14 @@ use uuid::Uuid;
 
 use crate::changes::verbs::replay::Outlook;
 use crate::domain::dead_letter::Next;
-use crate::domain::printed::{Command, command, quote};
-use crate::domain::sought::{Search, TextMatch};
 use crate::domain::tables::WorkTable;
+use crate::domain::text_search::{Search, TextMatch};
 use crate::error::Result;
-use crate::store::service::find::{Hit, Place};
+use crate::invocation::suggest::{Command, command, quote};
+use crate::output::format::short_type;
+use crate::store::service::messages::search::{Hit, Place};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
-use crate::view::short_type;
 
 /// The most ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;

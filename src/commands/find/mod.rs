@@ -1,8 +1,8 @@
 //! `whizbang find`: which messages contain a text, what state they are in, and what to do next.
 
+mod blockers;
 mod by_id;
 mod group;
-mod in_the_way;
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant as Clock};
@@ -11,22 +11,20 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use self::group::Group;
+use crate::base::duration::{self, exact};
+use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
+use crate::base::time_input::parse_duration;
 use crate::changes::verbs::replay::outlooks;
-use crate::context::Context;
-use crate::domain::printed::{command, quote};
 use crate::domain::scope::Scope;
-use crate::domain::sought::Search;
-use crate::domain::tools::duration;
-use crate::domain::tools::duration::exact;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::counted;
-use crate::domain::tools::time_input::parse_duration;
+use crate::domain::text_search::Search;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Column, InService, Kind, Shape, Summary};
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::find::{ENOUGH, Place, SearchOutcome, search};
-use crate::store::service::sagas;
-use crate::store::service::sagas::library;
-use crate::view::{Column, InService, Kind, Shape, Summary};
+use crate::store::service::messages::search::{ENOUGH, Place, SearchOutcome, search};
+use crate::store::service::sagas::{self, library};
 
 /// The largest group that is judged for a replay. More would take long, and `dlq list` suits them
 /// better.
@@ -144,7 +142,7 @@ impl Find {
         } in &mut results
         {
             // The hits matter more than the advice, so a failure here is only a note.
-            if let Err(error) = in_the_way::advise(context, service, groups).await {
+            if let Err(error) = blockers::advise(context, service, groups).await {
                 context.console.note(&format!(
                     "could not determine what is blocking these messages: {error}"
                 ));

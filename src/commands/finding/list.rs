@@ -5,19 +5,19 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
 
-use crate::commands::listing::{self, After, PageFlags};
-use crate::context::Context;
+use crate::base::instant::Instant;
 use crate::domain::finding::{Finding, STATES};
 use crate::domain::invariant::Severity;
-use crate::domain::order::{TimeOrder, TimePlace};
-use crate::domain::printed::command;
 use crate::domain::scope::Scope;
-use crate::domain::tools::instant::Instant;
+use crate::domain::sort_order::{TimeOrder, TimePlace};
 use crate::error::{ExitStatus, Result};
-use crate::flags::moment::bound;
-use crate::store::record::findings::{self, FindingFilter};
+use crate::flags::time::bound;
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, InService, Kind, Shape, Shown};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::session::context::Context;
+use crate::store::operator::findings::{self, FindingFilter};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {

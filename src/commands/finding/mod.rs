@@ -6,9 +6,9 @@ pub mod show;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

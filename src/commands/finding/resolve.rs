@@ -2,16 +2,16 @@
 
 use clap::Args;
 
-use crate::changes::bulk::BulkFlags;
+use crate::base::text::contains_control;
+use crate::changes::engine::bulk::BulkFlags;
 use crate::changes::selection::check_quotes;
-use crate::changes::verbs::resolve::Resolving;
+use crate::changes::verbs::resolve_finding::Resolving;
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help("IDs of findings, or of the related messages or sagas; `-` reads IDs from standard input")))]

@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use clap::Args;
 
 use super::list::services;
-use crate::context::Context;
+use crate::base::ids::parse_uuid;
+use crate::base::text::escape_terminal;
 use crate::domain::finding::{Finding, FindingChange};
 use crate::domain::invariant::{BuiltIn, RepairPolicy};
-use crate::domain::printed::{command, quote};
 use crate::domain::saga::Definition;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
-use crate::store::record::findings;
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::operator::findings;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {

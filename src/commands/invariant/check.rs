@@ -7,17 +7,17 @@ use clap::Args;
 use serde_json::{Value, json};
 
 use super::selection;
-use crate::commands::running_alone::AloneFlags;
-use crate::context::Context;
+use crate::base::instant::Instant;
+use crate::base::time_input::parse_duration;
 use crate::domain::invariant::{Invariant, Query, Verdict, Violation};
-use crate::domain::printed::command;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, Kind, Shape, Summary};
+use crate::session::context::Context;
+use crate::session::single_run::AloneFlags;
 use crate::settings::Origin;
-use crate::store::record::findings::{InvariantCheck, RecordedFinding, unsettled};
-use crate::store::service::invariants::{self, Answer};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::store::operator::findings::{InvariantCheck, RecordedFinding, unsettled};
+use crate::store::service::health::invariants::{self, Answer};
 
 /// The timeout for a query, unless the invariant or the user sets one.
 const LIMIT: Duration = Duration::from_secs(5);

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 
-use crate::context::Context;
 use crate::domain::invariant::{Invariant, Query};
-use crate::domain::printed::command;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::findings::{self, LastCheck};
-use crate::store::service::invariants::applies;
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::operator::findings::{self, LastCheck};
+use crate::store::service::health::invariants::applies;
 
 #[derive(Args, Clone, Debug)]
 pub struct List {}

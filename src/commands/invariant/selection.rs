@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::context::Context;
 use crate::domain::invariant::Invariant;
 use crate::error::{Error, Result};
+use crate::session::context::Context;
 
 /// The invariants with these names, or all if `names` is empty.
 pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {

@@ -11,21 +11,21 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::show::Show;
-use crate::commands::other_ids;
-use crate::context::Context;
+use crate::base::ids::uuid_v7_millis;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::correlation::Correlation;
 use crate::domain::journey::{Evidence, Step, is_failing, steps};
-use crate::domain::printed::{command, quote};
-use crate::domain::tools::ids::uuid_v7_millis;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::counted;
 use crate::domain::trace::MessageTrace;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
-use crate::fleet::Fleet;
-use crate::store::service::journey::{self, Place, REACHES, Related};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::reporting::other_ids;
+use crate::session::context::Context;
+use crate::session::fleet::Fleet;
 use crate::store::service::messages;
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::store::service::messages::journey::{self, Place, REACHES, Related};
 
 /// What is searched in each database, and for how long.
 const SEARCHES: [(Place, &str, Duration); 2] = [
@@ -451,6 +451,6 @@ pub static KIND: Kind<Step> = Kind {
             "command",
             "command to inspect the problem, or to inspect the message if there is no problem",
         ),
-        crate::fleet::SUMMARY,
+        crate::session::fleet::SUMMARY,
     ],
 };

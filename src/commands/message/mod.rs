@@ -6,8 +6,8 @@ pub mod show;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -7,22 +7,22 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::show::{TracedMessage, find, of_operation};
-use crate::commands::looks::{LookFlags, ViewedMessages};
-use crate::commands::other_ids;
-use crate::commands::payload::{Payload, redactor};
-use crate::context::Context;
+use crate::base::text::counted;
 use crate::domain::incarnation::Incarnation;
-use crate::domain::printed::command;
 use crate::domain::redact::{Redactor, redact_formats};
 use crate::domain::signature::signature;
-use crate::domain::tools::text::counted;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::flags::reason::ChangeFlags;
-use crate::store::service::incarnations;
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Format, markdown};
+use crate::reporting::other_ids;
+use crate::reporting::payload::{Payload, redactor};
+use crate::reporting::view_log::{LookFlags, ViewedMessages};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::incarnations;
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Format, markdown};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {

@@ -4,24 +4,26 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::report::whole_error;
+use crate::base::instant::Instant;
 use crate::changes::verbs::replay::outlooks;
-use crate::commands::looks::ViewedMessages;
-use crate::commands::other_ids;
-use crate::commands::payload::{Payload, PayloadFlags};
-use crate::context::Context;
 use crate::domain::correlation::Correlation;
-use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::trace::{Entry, MessageTrace};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
+use crate::invocation::suggest::command;
+use crate::output::format::{
+    Cell, Column, Field, InService, Kind, Rows, Shape, Summary, short_type,
+};
+use crate::reporting::other_ids;
+use crate::reporting::payload::{Payload, PayloadFlags};
+use crate::reporting::view_log::ViewedMessages;
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::bodies::StoredBody;
-use crate::store::service::messages::{self, FoundBody};
-use crate::store::service::{hindrances, journey, streams};
-use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary, short_type};
+use crate::store::service::messages::bodies::StoredBody;
+use crate::store::service::messages::{self, FoundBody, journey};
+use crate::store::service::streams::{self, delays};
 
 /// The most messages shown for one operation.
 const OF_OPERATION: usize = 50;
@@ -261,7 +263,7 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
         .collect();
     let in_inbox = waiting.iter().any(|row| row.table == WorkTable::Inbox);
     let grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
-    if waiting.is_empty() || !(in_inbox || grouped || hindrances::are_possible(tx).await?) {
+    if waiting.is_empty() || !(in_inbox || grouped || delays::are_possible(tx).await?) {
         return Ok(Vec::new());
     }
 

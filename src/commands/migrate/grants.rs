@@ -2,10 +2,10 @@
 
 use clap::{ArgGroup, Args};
 
-use crate::context::Context;
-use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::service::privileges::{self, Purpose};
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::service::schema::privileges::{self, Purpose};
 
 const DIRECT_ACCESS: &str = "\
 -- With these grants, the role can also insert, change and delete messages and dead letters with psql. The audit log
@@ -36,7 +36,7 @@ pub struct Grants {
 impl Grants {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::prints_sql(context, "grants")?;
-        if self.role.trim().is_empty() || crate::domain::tools::text::contains_control(&self.role) {
+        if self.role.trim().is_empty() || crate::base::text::contains_control(&self.role) {
             return Err(Error::usage(
                 "--role is empty or contains control characters",
             ));

@@ -7,11 +7,11 @@ pub mod status;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
 use crate::error::{Error, Result};
-use crate::view::Format;
+use crate::invocation::suggest::command;
+use crate::output::format::Format;
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

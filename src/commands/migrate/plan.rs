@@ -2,9 +2,9 @@
 
 use clap::Args;
 
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::migrate;
+use crate::session::context::Context;
+use crate::store::operator::migrate;
 
 #[derive(Args, Clone, Debug)]
 pub struct Plan {

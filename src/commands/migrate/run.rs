@@ -4,13 +4,13 @@ use clap::Args;
 use serde_json::json;
 
 use crate::changes::{OneStep, check_expected, warn_of_unused};
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 use crate::store::Settled;
-use crate::store::record::migrate::{self, StandAlone, Status};
+use crate::store::operator::migrate::{self, StandAlone, Status};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]

@@ -3,11 +3,11 @@
 use clap::Args;
 use serde_json::json;
 
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::migrate::{self, Migration, State};
-use crate::store::service::capabilities::run_migrations;
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::operator::migrate::{self, Migration, State};
+use crate::store::service::schema::capabilities::run_migrations;
 
 #[derive(Args, Clone, Debug)]
 pub struct Status {}

@@ -6,16 +6,16 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::show::{find_open, inherit_reason, repeat_warnings};
-use crate::changes::bulk::pace::{Pace, PaceFlags};
-use crate::changes::bulk::{self, PlanOptions};
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::pace::{Pace, PaceFlags};
+use crate::changes::engine::bulk::{self, PlanOptions};
 use crate::changes::{OneStep, report, verbs, warn_of_unused};
 use crate::commands::saga;
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded;
+use crate::session::context::Context;
 use crate::store::Request;
 
 #[derive(Args, Clone, Debug)]
@@ -75,7 +75,7 @@ impl Apply {
                 self.pace.between_chunks(),
                 "on a saga repair",
             );
-            return saga::by_hand::apply(context, request).await;
+            return saga::manual_repair::apply(context, request).await;
         }
 
         let verb = verbs::from_plan(context, request, &self.change).await?;

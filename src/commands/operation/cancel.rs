@@ -4,14 +4,15 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::show::{find_open, inherit_reason};
-use crate::changes::{OneStep, Prompt, bulk, check_expected, follow_up, report};
-use crate::context::Context;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk;
+use crate::changes::{OneStep, Prompt, check_expected, follow_up, report};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 use crate::store::Request;
-use crate::store::record::repairs;
+use crate::store::operator::repairs;
 
 /// How many lock timeouts to wait for running chunks.
 const TRIES: u32 = 30;

@@ -5,17 +5,18 @@ use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
 use super::show::{find, find_open, repeat_warnings};
-use crate::changes::{self, OneStep, Prompt, bulk, report};
-use crate::context::Context;
+use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
+use crate::changes::engine::bulk;
+use crate::changes::{self, OneStep, Prompt, report};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
 use crate::store::Request;
-use crate::store::record::approvals::Decision;
+use crate::store::operator::approvals::Decision;
 
 // Arguments of `operation approve` and `reject`.
 #[derive(Args, Clone, Debug)]

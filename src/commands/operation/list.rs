@@ -4,9 +4,9 @@
 use clap::Args;
 
 use crate::commands::audit::list::operations;
-use crate::commands::listing::PageFlags;
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
+use crate::reporting::listing::PageFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct List {

@@ -11,10 +11,10 @@ pub mod watch;
 use clap::Subcommand;
 
 use crate::commands::undo::Undo;
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
-use crate::store::record::approvals::Decision;
+use crate::session::context::Context;
+use crate::store::operator::approvals::Decision;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {

@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::context::Context;
+use crate::base::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::outcome::Fate;
-use crate::domain::printed::{Command, command};
 use crate::domain::signature::{ErrorSignature, signature};
-use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
-use crate::store::record::bulk::Operation;
-use crate::store::record::outcomes::{self, ItemFate};
-use crate::ui::Console;
-use crate::view::{Column, Format, Kind, Shape, Summary, WordAt};
+use crate::invocation::suggest::{Command, command};
+use crate::output::format::{Column, Format, Kind, Shape, Summary, WordAt};
+use crate::output::terminal::Console;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Operation;
+use crate::store::operator::outcomes::{self, ItemFate};
 
 /// Messages with the same outcome.
 pub struct Group {

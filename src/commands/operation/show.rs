@@ -4,23 +4,23 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::outcomes;
-use crate::changes::bulk::PlanOptions;
-use crate::changes::bulk::pace::lets_run;
-use crate::changes::{approver, report};
+use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
+use crate::changes::consent::approver;
+use crate::changes::engine::bulk::PlanOptions;
+use crate::changes::engine::bulk::pace::lets_run;
+use crate::changes::report;
 use crate::commands::audit::list::steps_to_finish;
-use crate::commands::next_steps;
-use crate::context::Context;
 use crate::domain::change::Action;
-use crate::domain::printed::command;
 use crate::domain::scope::Scope;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::{Operation, operation};
-use crate::store::record::outcomes::of_operation;
-use crate::store::record::requests;
-use crate::store::record::retention;
+use crate::invocation::suggest::command;
+use crate::reporting::next_steps;
+use crate::session::context::Context;
+use crate::store::operator::bulk::{Operation, operation};
+use crate::store::operator::outcomes::of_operation;
+use crate::store::operator::{requests, retention};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {

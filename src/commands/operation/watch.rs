@@ -9,13 +9,13 @@ use uuid::Uuid;
 
 use super::outcomes;
 use super::show::find;
-use crate::context::Context;
+use crate::base::ids::parse_uuid;
+use crate::base::text::counted;
+use crate::base::time_input::parse_duration;
 use crate::domain::outcome::Fate;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::text::counted;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::outcomes::{ItemFate, of_operation};
+use crate::session::context::Context;
+use crate::store::operator::outcomes::{ItemFate, of_operation};
 
 const EVERY: Duration = Duration::from_secs(2);
 

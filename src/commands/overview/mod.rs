@@ -8,20 +8,19 @@ pub(super) use screen::{live_instances, table};
 use clap::Args;
 use serde_json::json;
 
-use super::needs;
 use super::stream::blocked::{SURVEY_FIELDS, survey_fields};
-use super::vitals::{DiagnosedLane, Vitals};
-use crate::checks::CheckOptions;
-use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, SurveyScope};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::store::service::dead_letter_totals::StatusCount;
-use crate::store::service::overview::WorkCounts;
-use crate::view::{Column, Field, Format, Kind, Rows, Shape, Summary};
+use crate::health::vitals::{DiagnosedLane, Vitals};
+use crate::health::{CheckOptions, attention};
+use crate::output::format::{Column, Field, Format, Kind, Rows, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::totals::StatusCount;
+use crate::store::service::work_rows::overview::WorkCounts;
 
 /// How many blocked streams are listed.
 const WORST: usize = 5;
@@ -344,10 +343,10 @@ pub static KIND: Kind<Vitals> = Kind {
         Column::nested(
             "needs",
             "problems that need attention, most urgent first, followed by checks with no result",
-            &needs::COLUMNS,
+            &attention::COLUMNS,
         )
         .labelled("Needs attention")
-        .shows(|vitals| needs::rows(&vitals.findings).into()),
+        .shows(|vitals| attention::rows(&vitals.findings).into()),
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",
@@ -369,9 +368,9 @@ pub static KIND: Kind<Vitals> = Kind {
         Column::nested(
             "on_hold",
             "dead letters held by operators, and acknowledged checks",
-            &needs::POSTPONED,
+            &attention::POSTPONED,
         )
-        .shows(|vitals| Rows::of(needs::POSTPONED, needs::postponed(vitals)).into()),
+        .shows(|vitals| Rows::of(attention::POSTPONED, attention::postponed(vitals)).into()),
     ],
     id: "service",
     shape: Shape::Record,

@@ -5,18 +5,18 @@ use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::checks::Finding;
-use crate::commands::needs::{automatic, needs, not_applicable, postponed, unknown};
-use crate::commands::vitals::Vitals;
+use crate::base::duration::coarse;
+use crate::base::instant::Instant;
+use crate::base::text::{counted, escape_terminal, truncate_width};
 use crate::domain::check::State;
-use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::duration::coarse;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::{counted, escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
-use crate::store::service::parts::Part;
-use crate::view::{Layout, sparkline, wrap};
+use crate::health::Finding;
+use crate::health::attention::{automatic, needs, not_applicable, postponed, unknown};
+use crate::health::vitals::Vitals;
+use crate::invocation::suggest::{Command, command};
+use crate::output::format::{Layout, sparkline, wrap};
+use crate::store::service::partial_reads::Part;
 
 /// The width to use without a terminal.
 const WIDTH: usize = 80;

@@ -3,16 +3,16 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::commands::histogram::{self, Bar, GroupFlags};
-use crate::context::Context;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{Group, Order, Tally, age_name};
 use crate::domain::signature::{normalized, signature};
 use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFlags;
-use crate::store::service::poison::{self, CountBy, Counted};
-use crate::view::{InService, Kind};
+use crate::output::format::{InService, Kind};
+use crate::reporting::histogram::{self, Bar, GroupFlags};
+use crate::session::context::Context;
+use crate::store::service::work_rows::poison::{self, CountBy, Counted};
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {

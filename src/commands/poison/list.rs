@@ -8,31 +8,31 @@ use std::time::Duration;
 use clap::Args;
 use uuid::Uuid;
 
-use crate::commands::judgements::{
-    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell,
-    verdict_cell,
-};
-use crate::commands::listing::{self, After, PageFlags};
-use crate::commands::next_steps::Step;
-use crate::context::Context;
+use crate::base::cursor::Position;
+use crate::base::instant::Instant;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, dies_in};
 use crate::domain::diagnosis::{RowFacts, cause};
 use crate::domain::filter::WorkFilter;
-use crate::domain::order::{CandidateOrder, TimeOrder, TimePlace};
-use crate::domain::printed::command;
 use crate::domain::signature::signature;
+use crate::domain::sort_order::{CandidateOrder, TimeOrder, TimePlace};
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::cursor::Position;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::{WorkRow, WorkState};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFlags;
-use crate::store::service::poison::{self, CandidateKey, Candidates, Start};
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::next_steps::Step;
+use crate::reporting::verdicts::{
+    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell,
+    verdict_cell,
+};
+use crate::session::context::Context;
 use crate::store::service::streams;
 use crate::store::service::work_rows::RowKey;
+use crate::store::service::work_rows::poison::{self, CandidateKey, Candidates, Start};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("min_attempts", |arg| arg.help("Minimum number of attempts, or of failures for \

@@ -5,8 +5,8 @@ pub mod list;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::error::{ExitStatus, Result};
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -4,16 +4,16 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
+use crate::base::text::counted;
 use crate::changes::OneStep;
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
+use crate::session::context::Context;
 use crate::settings::environment_name;
 use crate::store::AuditedTx;
-use crate::store::record::approvals::{self, Rule};
+use crate::store::operator::approvals::{self, Rule};
 
 /// Matches every action or every environment.
 const ANY: &str = "any";

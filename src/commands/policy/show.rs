@@ -2,11 +2,11 @@
 
 use clap::Args;
 
-use crate::context::Context;
-use crate::domain::printed::command;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::approvals::{self, Rule};
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::session::context::Context;
+use crate::store::operator::approvals::{self, Rule};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {}

@@ -8,20 +8,20 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use super::Limits;
+use crate::base::instant::Instant;
 use crate::commands::invariant::check::violations;
-use crate::context::Context;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{RepairPolicy, Severity, Violation};
 use crate::domain::saga::ledger::{self, Difference, Ledger};
 use crate::domain::saga::repair::{Next, ParticipantAnswer, Proposal, RecordedRepair};
 use crate::domain::saga::stuck::for_so_long;
 use crate::domain::saga::{Definition, Saga, Standing};
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
-use crate::sagas::ask::Questions;
-use crate::sagas::book;
+use crate::sagas::findings;
+use crate::sagas::probe::Questions;
 use crate::sagas::repair::{PAST_DEADLINE, Repaired};
-use crate::store::record::repairs;
+use crate::session::context::Context;
+use crate::store::operator::repairs;
 use crate::store::service::sagas;
 
 #[derive(Clone, Debug)]
@@ -365,7 +365,7 @@ async fn record_findings(
         .map(|(violation, words)| (violation.key.clone(), words.clone()))
         .collect();
     let violations = noted.into_iter().map(|(violation, _)| violation).collect();
-    let open = book::keep(
+    let open = findings::keep(
         context,
         definition,
         service,

@@ -5,15 +5,15 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::context::Context;
+use crate::base::time_input::parse_time;
 use crate::domain::saga::ledger::Ledger;
-use crate::domain::tools::time_input::parse_time;
 use crate::error::{Error, Result};
 use crate::input::amounts::{Column, DecimalMark, parse};
 use crate::input::limits::LEDGER_ROW_BYTES;
 use crate::input::records::{Records, refuse, unreadable};
 use crate::input::table::Heading;
 use crate::input::unicode::utf8;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Ledger")]

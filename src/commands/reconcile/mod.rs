@@ -9,20 +9,19 @@ pub mod report;
 use clap::Args;
 
 use self::ledger::LedgerFlags;
-use crate::changes::bulk::pace::parse_percent;
+use crate::base::text::counted;
+use crate::changes::engine::bulk::pace::parse_percent;
 use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
-use crate::commands::running_alone::AloneFlags;
 use crate::commands::saga::sources::{SagaFlags, Source};
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
 use crate::domain::saga::Definition;
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
-use crate::sagas::ask::Questions;
-use crate::sagas::book;
-use crate::sagas::repair;
+use crate::sagas::probe::Questions;
+use crate::sagas::{findings, repair};
+use crate::session::context::Context;
+use crate::session::single_run::AloneFlags;
 use crate::store::service::configured::unanswered;
 
 const MAX_UNKNOWN: &str = "10%";
@@ -171,7 +170,7 @@ impl Reconcile {
             )
             .await?;
 
-            book::failed_compensations(context, &definition, &service).await?;
+            findings::failed_compensations(context, &definition, &service).await?;
             if found.repaired() {
                 refresh_findings(context, &definition, &service).await;
             }

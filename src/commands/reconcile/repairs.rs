@@ -2,14 +2,14 @@
 
 use super::Limits;
 use super::cases::{Case, Reconciliation};
-use crate::context::Context;
 use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::{Proposal, Repair};
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
-use crate::sagas::ask::Questions;
+use crate::sagas::probe::Questions;
 use crate::sagas::repair::{self, By, Task};
+use crate::session::context::Context;
 use crate::store::postgres::named_lock::NamedLock;
 
 /// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit

@@ -5,15 +5,15 @@ use serde_json::json;
 
 use super::Intent;
 use super::cases::{Case, Reconciliation};
-use crate::context::Context;
+use crate::base::text::counted;
 use crate::domain::change::ItemResult;
-use crate::domain::printed::{command, quote};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::Proposal;
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::sagas::ask::Questions;
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::sagas::probe::Questions;
+use crate::session::context::Context;
 
 pub(super) fn report(
     context: &mut Context<'_>,

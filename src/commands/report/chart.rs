@@ -3,11 +3,11 @@
 //! Widths are percentages and there is no `viewBox`, so the bars fit any screen while the labels
 //! keep their size.
 
-use super::clock::Clock;
 use super::html::{Html, Markup, html};
-use crate::domain::tools::duration::exact;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::window::{Series, Window};
+use super::time_format::Clock;
+use crate::base::duration::exact;
+use crate::base::instant::Instant;
+use crate::base::time_window::{Series, Window};
 
 /// The y of the time axis, and the height of the highest bar, in pixels.
 const AXIS: f64 = 132.0;

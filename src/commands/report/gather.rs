@@ -7,30 +7,30 @@ use std::time::Duration;
 use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Largest, Part, Stuck, Task};
 use super::summary::counted;
 use super::{Report, money};
+use crate::base::duration::exact;
+use crate::base::instant::Instant;
+use crate::base::time_bound::Bound;
+use crate::base::time_input::parse_time;
+use crate::base::time_window::{Series, Window};
 use crate::commands::audit::list::counts;
-use crate::commands::needs;
-use crate::commands::vitals::Vitals;
-use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::order::TimeOrder;
-use crate::domain::printed::{Command, command};
 use crate::domain::redact::Redactor;
-use crate::domain::replay::held;
+use crate::domain::replay::holder;
 use crate::domain::signature::{masked, normalized};
+use crate::domain::sort_order::TimeOrder;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::bound::Bound;
-use crate::domain::tools::duration::exact;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::time_input::parse_time;
-use crate::domain::tools::window::{Series, Window};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::moment::bound;
-use crate::store::record::audit::{self, OperationFilter};
-use crate::store::record::checks;
-use crate::store::service::dead_letter_groups::{self, Details};
-use crate::store::service::incident::{self, Affected};
+use crate::flags::time::bound;
+use crate::health::attention;
+use crate::health::vitals::Vitals;
+use crate::invocation::suggest::{Command, command};
+use crate::session::context::Context;
+use crate::store::operator::audit::{self, OperationFilter};
+use crate::store::operator::checks;
+use crate::store::service::dead_letters::groups::{self, Details};
+use crate::store::service::health::incident::{self, Affected};
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
 
@@ -302,7 +302,7 @@ impl Reader<'_> {
         };
         let found = self
             .read(Part::Errors, "the errors", async |tx| {
-                dead_letter_groups::groups(tx, &filter, LISTED, Details::default()).await
+                groups::groups(tx, &filter, LISTED, Details::default()).await
             })
             .await?;
         let rows = found.groups.into_iter().map(|group| ErrorGroup {
@@ -400,7 +400,7 @@ impl Reader<'_> {
         }
 
         let held = held.iter().take(LISTED as usize).map(|(line, count)| {
-            let decision = held::decision(line);
+            let decision = holder::decision(line);
             Hold {
                 what: counted(*count, "held dead letter", "held dead letters"),
                 actor: decision.map(|(_, actor, _)| actor.to_owned()),
@@ -467,7 +467,7 @@ impl Reader<'_> {
             .find(|vitals| vitals.service == self.service)?
             .findings;
 
-        for finding in needs::unknown(findings) {
+        for finding in attention::unknown(findings) {
             let what = format!(
                 "the result of {}",
                 command!("check {name}", name = finding.name).of(self.service)
@@ -475,7 +475,7 @@ impl Reader<'_> {
             self.failed(Part::Needs, &what, finding.failed, &finding.message);
         }
 
-        let tasks = needs::needs(findings).into_iter().map(|need| Task {
+        let tasks = attention::needs(findings).into_iter().map(|need| Task {
             check: need.finding.name,
             state: need.finding.state.word(),
             text: need.text.to_owned(),

@@ -1,6 +1,6 @@
 //! Builds HTML safely: `html!` escapes every argument that is not [`Html`] already.
 
-use crate::domain::tools::text::escape_terminal;
+use crate::base::text::escape_terminal;
 
 #[derive(Default)]
 pub(super) struct Html(pub String);

@@ -3,12 +3,12 @@
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
+use crate::base::time_window::{Series, Window};
 use crate::domain::change::Action;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::window::{Series, Window};
-use crate::store::service::incident::{Affected, DeadLetterSeries};
+use crate::store::service::health::incident::{Affected, DeadLetterSeries};
 
 /// The report on one service. A part that is `None` is not known, and `left_out` says why.
 pub struct Incident {

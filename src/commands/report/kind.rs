@@ -1,11 +1,11 @@
 //! The report in machine formats. It has the same numbers as the page.
 
 use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Sum, Task};
+use crate::base::instant::Instant;
+use crate::base::time_window::Series;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::window::Series;
-use crate::store::service::incident::Affected;
-use crate::view::{Column, Field, Kind, Rows, Shape};
+use crate::output::format::{Column, Field, Kind, Rows, Shape};
+use crate::store::service::health::incident::Affected;
 
 struct Period {
     from: Option<Instant>,

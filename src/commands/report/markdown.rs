@@ -1,10 +1,10 @@
 //! The report as Markdown, for a ticket or a job summary. It has no charts.
 
-use super::clock::Clock;
 use super::incident::{Incident, Part};
 use super::summary::{self, Figure, grouped};
-use crate::view::markdown::{code, table, text};
-use crate::view::short_error;
+use super::time_format::Clock;
+use crate::output::format::markdown::{code, table, text};
+use crate::output::format::short_error;
 
 pub(super) fn document(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
     let missing = missing.iter().map(|why| format!("> {}\n", text(why)));

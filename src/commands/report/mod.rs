@@ -5,7 +5,6 @@
 //! all made from it.
 
 mod chart;
-mod clock;
 mod gather;
 mod html;
 mod incident;
@@ -14,6 +13,7 @@ mod markdown;
 mod money;
 mod page;
 mod summary;
+mod time_format;
 
 pub use incident::Incident;
 pub use kind::KIND;
@@ -23,18 +23,18 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::context::Context;
+use crate::base::time_input::parse_duration;
 use crate::domain::alert::{Alert, Problem};
 use crate::domain::check::State;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
-use crate::fleet::Fleet;
-use crate::ui::{Console, Destination};
-use crate::view::{Format, Layout, Recorded, Summary};
-use clock::Clock;
+use crate::output::format::{Format, Layout, Recorded, Summary};
+use crate::output::terminal::{Console, Destination};
+use crate::session::context::Context;
+use crate::session::fleet::Fleet;
 use money::BodyPath;
+use time_format::Clock;
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {

@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 
 use super::gather::Reader;
 use super::incident::{Part, Source, Sum};
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
 use crate::domain::saga::Definition;
 use crate::domain::saga::report::Tally;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::service::{incident, sagas};
+use crate::store::service::health::incident;
+use crate::store::service::sagas;
 
 const NO_PATH: &str = "Dead letter amounts are unknown. Specify the amount's path in the message \
                        body, for example `--amount payload.total.amount --currency \

@@ -1,14 +1,14 @@
 //! The report as one HTML file that runs no script and loads nothing.
 
 use super::chart::{Layer, chart};
-use super::clock::Clock;
 use super::html::{Html, Markup, html, prose};
 use super::incident::{Change, ErrorGroup, Hold, Incident, Largest, Part, Sum, Task};
 use super::summary::{self, Figure, UNKNOWN, counted};
+use super::time_format::Clock;
+use crate::base::duration::exact;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::duration::exact;
-use crate::store::service::incident::Affected;
-use crate::view::short_error;
+use crate::output::format::short_error;
+use crate::store::service::health::incident::Affected;
 
 pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> String {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();

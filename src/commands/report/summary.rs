@@ -1,9 +1,9 @@
 //! The few figures that a report begins with, on the page and in the terminal.
 
-use super::clock::Clock;
 use super::incident::{Change, Incident, Part, Source, Sum};
-use crate::domain::tools::text::escape_terminal;
-use crate::view::{short_error, wrap};
+use super::time_format::Clock;
+use crate::base::text::escape_terminal;
+use crate::output::format::{short_error, wrap};
 
 pub(super) const UNKNOWN: &str = "unknown";
 

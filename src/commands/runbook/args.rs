@@ -7,18 +7,17 @@ use clap::Args;
 use super::file;
 use super::process::Launcher;
 use super::steps::Steps;
-use crate::commands::child_process;
-use crate::commands::running_alone::AloneFlags;
-use crate::context::Context;
+use crate::base::text::{contains_control, counted};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
-use crate::domain::shell::quote_argument;
-use crate::domain::tools::text::contains_control;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::shell::quote_argument;
+use crate::output::terminal::Console;
+use crate::session::child_process;
+use crate::session::context::Context;
+use crate::session::single_run::AloneFlags;
 use crate::settings::{Env, PARENT_OPERATION, configured_redactor};
-use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
 #[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]

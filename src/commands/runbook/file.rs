@@ -8,15 +8,14 @@ use clap::FromArgMatches;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
-use crate::domain::catalog::is_change;
-use crate::domain::printed::command;
+use crate::base::text::{abbreviate, contains_control};
 use crate::domain::runbook::{Comparison, Condition, Runbook, Step, StepAccess};
-use crate::domain::tools::text::abbreviate;
-use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
-use crate::globals::{Globals, innermost_command};
+use crate::flags::global::{Globals, innermost_command};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
-use crate::view::Format;
+use crate::invocation::catalog::is_change;
+use crate::invocation::suggest::command;
+use crate::output::format::Format;
 
 /// The format description that `--help` shows, one key per line.
 const FORMAT: &str = include_str!("format.txt");
@@ -103,7 +102,7 @@ fn duration<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    crate::domain::tools::time_input::parse_duration(&text)
+    crate::base::time_input::parse_duration(&text)
         .map(Some)
         .map_err(serde::de::Error::custom)
 }
@@ -418,7 +417,7 @@ fn parse_command(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::Cli;
+    use crate::cli::args::Cli;
 
     fn read_text(text: &str) -> std::result::Result<Runbook, String> {
         let file: RunbookFile = toml::from_str(text).map_err(|error| error.message().to_owned())?;

@@ -11,11 +11,11 @@ use serde_json::Value;
 use tokio::io::AsyncReadExt;
 use tokio::process::Command;
 
-use crate::commands::child_process::{ChildGuard, GRACE};
-use crate::domain::printed::program;
+use crate::base::duration;
 use crate::domain::runbook::{Step, StepOutput};
-use crate::domain::tools::duration;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::program;
+use crate::session::child_process::{ChildGuard, GRACE};
 use crate::settings::{Env, PARENT_OPERATION};
 
 /// The most bytes of a step's output that are kept. No report should come near this.

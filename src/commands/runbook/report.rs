@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::domain::runbook::{StepOutput, StepResult};
-use crate::view::{Column, Kind, Shape};
+use crate::output::format::{Column, Kind, Shape};
 
 /// A step and its result.
 pub struct Line {

@@ -9,20 +9,20 @@ use uuid::Uuid;
 use super::args::launcher;
 use super::process::Launcher;
 use super::report::{KIND, Line};
-use crate::context::Context;
+use crate::base::text::counted;
 use crate::domain::alert::{Alert, Problem};
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::check::State;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::Command;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
-use crate::domain::shell::quote_argument;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::Command;
+use crate::output::format::Summary;
+use crate::session::context::Context;
 use crate::store::Request;
-use crate::view::Summary;
 
 const SKIPPED: &str = "The runbook stopped because the step skipped messages. To continue anyway, \
                        set this in the step: allow_skipped = true";

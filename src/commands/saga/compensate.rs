@@ -2,11 +2,11 @@
 
 use clap::Args;
 
-use super::by_hand::ByHand;
-use crate::context::Context;
+use super::manual_repair::ByHand;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::saga::repair::Repair;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Compensate {

@@ -6,13 +6,13 @@ use serde_json::json;
 
 use super::pages::{PageCollector, Place};
 use super::sources::{self, SagaFlags};
-use crate::commands::listing::PageFlags;
-use crate::context::Context;
+use crate::base::text::counted;
 use crate::domain::saga::{Definition, Saga, Standing};
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::flags::moment::bound;
-use crate::view::{Cell, Column, Field, Kind, Shape, Summary};
+use crate::flags::time::bound;
+use crate::output::format::{Cell, Column, Field, Kind, Shape, Summary};
+use crate::reporting::listing::PageFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct List {

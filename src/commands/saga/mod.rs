@@ -1,9 +1,9 @@
 //! `whizbang saga ..`. The configuration defines where sagas are stored and what their states mean.
 
-pub mod by_hand;
 pub mod compensate;
 pub mod complete;
 pub mod list;
+pub mod manual_repair;
 mod pages;
 pub mod probe;
 pub mod report;
@@ -14,9 +14,9 @@ mod timeline;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

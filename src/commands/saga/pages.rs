@@ -1,13 +1,13 @@
 //! Paging for sagas. The configured queries return them in any order, so we scan all and keep the
 //! first page.
 
-use crate::commands::listing::PageFlags;
-use crate::context::Context;
-use crate::domain::printed::{command, quote};
-use crate::domain::tools::cursor::{Cursor, Position};
+use crate::base::cursor::{Cursor, Position};
 use crate::error::{Error, Result};
-use crate::ui::output_failure;
-use crate::view::{Kind, Page, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Kind, Page, Summary};
+use crate::output::terminal::output_failure;
+use crate::reporting::listing::PageFlags;
+use crate::session::context::Context;
 
 /// The sort key of a saga.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,13 +4,13 @@ use clap::Args;
 use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
-use crate::context::Context;
 use crate::domain::saga::call::{Answer, Probe as Question};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::status_of_shown;
-use crate::sagas::ask::{Questions, Reply};
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::output::format::{Column, Kind, Shape, Summary};
+use crate::sagas::probe::{Questions, Reply};
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Probe {

@@ -6,15 +6,14 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 
 use super::sources::{self, SagaFlags};
-use crate::commands::histogram::ratio;
-use crate::flags::moment::bound;
-
-use crate::context::Context;
+use crate::base::instant::Instant;
 use crate::domain::saga::report::{Money, Period, Tally};
 use crate::domain::saga::{Saga, Standing};
-use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
-use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
+use crate::flags::time::bound;
+use crate::output::format::{Cell, Column, Field, Kind, Rows, Shape, Summary};
+use crate::reporting::histogram::ratio;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {

@@ -5,20 +5,20 @@ use clap::Args;
 use super::list::{self, SagaRow};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use super::timeline;
-use crate::context::Context;
-use crate::domain::printed::{Command, command, quote};
 use crate::domain::saga::library::{self, Progress};
 use crate::domain::saga::steps::{Completion, Step};
 use crate::domain::saga::stuck::Judgement;
 use crate::domain::saga::{Saga, Standing};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
+use crate::invocation::suggest::{Command, command, quote};
+use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::record::{findings, repairs};
+use crate::store::operator::{findings, repairs};
 use crate::store::service::sagas::library::{Item, Tables};
 use crate::store::service::sagas::messages::Items;
 use crate::store::service::{sagas, streams};
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 const ITEMS_PER_STATE: i64 = 10;
 

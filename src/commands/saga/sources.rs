@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::{Args, ValueEnum};
 
-use crate::context::Context;
+use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::domain::saga::{Definition, Saga};
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};
+use crate::session::context::Context;
 use crate::store::service::sagas::{self, library};
 
 #[derive(Args, Clone, Debug, Default)]

@@ -9,15 +9,15 @@ use serde_json::json;
 use super::list::odd_cell;
 use super::pages::{PageCollector, Place};
 use super::sources::{self, SagaFlags, Source};
-use crate::commands::listing::PageFlags;
-use crate::context::Context;
+use crate::base::text::counted;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::printed::{command, quote};
 use crate::domain::saga::stuck::{Judgement, Test};
 use crate::domain::saga::{Definition, Saga, Standing, library};
-use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::invocation::suggest::{command, quote};
+use crate::output::format::{Cell, Column, Kind, Shape, Summary};
+use crate::reporting::listing::PageFlags;
+use crate::session::context::Context;
 
 #[derive(Args, Clone, Debug)]
 pub struct Stuck {

@@ -2,22 +2,21 @@
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
+use crate::base::text::{counted, first_line};
 use crate::commands::stream::show::explained;
 use crate::domain::diagnosis::{Circumstances, cause};
 use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::printed::{Command, command};
 use crate::domain::replay::choice::unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::Step;
 use crate::domain::tables::table_name;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::counted;
-use crate::domain::tools::text::first_line;
+use crate::invocation::suggest::{Command, command};
+use crate::output::format::{Column, Field, short_error, short_type};
 use crate::store::Decoded;
 use crate::store::service::sagas::messages::{Event, SagaMessages};
 use crate::store::service::streams::{self, EntryContent};
-use crate::view::{Column, Field, short_error, short_type};
 
 /// A past or planned event.
 #[derive(Clone, Debug, Default)]

@@ -5,16 +5,16 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::erase::Erasing;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::erase_stream::Erasing;
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
-use crate::store::record::erasure;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
+use crate::store::operator::erasure;
 
 #[derive(Args, Clone, Debug)]
 #[command(

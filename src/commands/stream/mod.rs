@@ -1,7 +1,6 @@
 //! `whizbang stream ..`: why streams do not move, and what is in them.
 
 pub mod blocked;
-pub mod blocked_one;
 pub mod erase;
 pub mod park;
 pub mod show;
@@ -9,9 +8,9 @@ pub mod unpark;
 
 use clap::Subcommand;
 
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::error::Result;
+use crate::session::context::Context;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]

@@ -4,20 +4,20 @@ use clap::Args;
 use serde_json::json;
 use uuid::Uuid;
 
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::park::{Parking, ResetFlag};
-use crate::changes::work::Guards;
-use crate::changes::work::retention::RetentionFlag;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::work_rows::Guards;
+use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{self, Chosen, Verb};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{MessageFilter, WorkFilter};
-use crate::domain::printed::command;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
-use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::flags::time::Moment;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 use crate::store::service::streams::{Subject, resolve};
 
 #[derive(Args, Clone, Debug)]

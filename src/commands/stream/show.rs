@@ -5,25 +5,25 @@ use std::collections::BTreeSet;
 use clap::Args;
 use uuid::Uuid;
 
-use crate::commands::listing::{self, After, PageFlags};
-use crate::commands::other_ids;
-use crate::context::Context;
+use crate::base::cursor::Position;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
+use crate::base::text::first_line;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::{Cause, Circumstances, blocks, cause};
-use crate::domain::printed::command;
 use crate::domain::tables::table_name;
-use crate::domain::tools::cursor::Position;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::json_path::WhereClause;
-use crate::domain::tools::text::first_line;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::with_tenant;
 use crate::flags::ids::status_of_shown;
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, InService, Kind, Shape, Shown, WordAt};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::other_ids;
+use crate::session::context::Context;
 use crate::store::service::streams::{self, Entry, EntryContent, EntryKey, Subject};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Column, InService, Kind, Shape, Shown, WordAt};
 
 /// The most matches of `--where` that are followed.
 const MOST_MATCHES: i64 = 1_000;

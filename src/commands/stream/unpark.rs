@@ -6,19 +6,19 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::park::stream_of;
-use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::rerun::RerunGuard;
-use crate::changes::verbs::unpark::Unparking;
-use crate::changes::work::Guards;
-use crate::changes::work::cap::CapFlags;
-use crate::changes::work::retention::RetentionFlag;
+use crate::base::ids::parse_uuid;
+use crate::changes::engine::bulk::BulkFlags;
+use crate::changes::verbs::guards::rerun::RerunGuard;
+use crate::changes::verbs::work_rows::Guards;
+use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
+use crate::changes::verbs::work_rows::unpark::Unparking;
 use crate::changes::{self, Chosen};
-use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::Members;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 pub struct Unpark {

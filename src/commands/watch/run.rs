@@ -7,16 +7,16 @@ use clap::Args;
 use super::pace::Pace;
 use super::sample::{self, KIND, Sample, WORST};
 use super::triage;
-use crate::checks::CheckOptions;
-use crate::commands::depth;
-use crate::context::Context;
+use crate::base::time_input::parse_duration;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::printed::command;
-use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::ui::output_failure;
-use crate::view::Format;
+use crate::health::CheckOptions;
+use crate::invocation::suggest::command;
+use crate::output::format::Format;
+use crate::output::terminal::output_failure;
+use crate::reporting::partial_reads;
+use crate::session::context::Context;
 
 /// The shortest interval between samples.
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
@@ -104,7 +104,7 @@ impl Watch {
 
             // The warning about partial counts is normally printed when the command ends, which an
             // endless run never does.
-            warned = warned || (self.samples.is_none() && depth::warn(context));
+            warned = warned || (self.samples.is_none() && partial_reads::warn(context));
             count += 1;
             if self.samples.is_some_and(|samples| count >= samples) {
                 return Ok(ExitStatus::Ok);

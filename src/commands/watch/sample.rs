@@ -3,21 +3,20 @@
 
 use serde_json::json;
 
-use crate::checks::CheckOptions;
-use crate::commands::needs;
-use crate::commands::vitals::{DiagnosedLane, Vitals};
+use crate::base::instant::Instant;
 use crate::domain::diagnosis::Cause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, Result};
+use crate::health::vitals::{DiagnosedLane, Vitals};
+use crate::health::{CheckOptions, attention};
+use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
 use crate::store::Store;
-use crate::store::record::activity::{self, OpenOperation};
-use crate::store::service::overview::WorkCounts;
+use crate::store::operator::activity::{self, OpenOperation};
+use crate::store::service::health::throughput::{self, Counter};
 use crate::store::service::streams::Blocked;
-use crate::store::service::vitals::{self, Counter};
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::store::service::work_rows::overview::WorkCounts;
 
 /// How many blocked streams and operations are shown.
 pub(super) const WORST: i64 = 10;
@@ -45,7 +44,7 @@ impl Sample {
         let service = Vitals::fetch(store, options).await?.pop();
         let mut vitals = service.ok_or_else(|| Error::bug("no service was sampled"))?;
         let counters = vitals
-            .ask(store, async |tx| vitals::counters(tx).await)
+            .ask(store, async |tx| throughput::counters(tx).await)
             .await
             .unwrap_or_default();
         let operations = vitals
@@ -266,9 +265,9 @@ pub static KIND: Kind<Sample> = Kind {
         Column::nested(
             "needs",
             "problems that need attention, most urgent first, followed by checks with no result",
-            &needs::COLUMNS,
+            &attention::COLUMNS,
         )
-        .shows(|sample| needs::rows(&sample.vitals.findings).into()),
+        .shows(|sample| attention::rows(&sample.vitals.findings).into()),
         Column::nested(
             "tables",
             "the work tables; null if they could not be read",

@@ -1,13 +1,13 @@
 //! Checks for monitoring systems: states, ranges, measurements and performance data as in the
 //! Monitoring Plugins guidelines, and acknowledgements.
 
-mod acknowledged;
-mod perfdata;
+mod acknowledgement;
+pub mod perfdata;
 mod range;
 
 use std::collections::BTreeMap;
 
-pub use acknowledged::Acknowledged;
+pub use acknowledgement::Acknowledged;
 pub use perfdata::{perfdata, plain};
 pub use range::Range;
 

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::{Measured, Range};
-use crate::domain::tools::text::escape_terminal;
+use crate::base::text::escape_terminal;
 
 /// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
 pub fn perfdata(measured: &[Measured]) -> String {
@@ -39,8 +39,8 @@ pub fn plain(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Thresholds, Unit, Value};
     use super::*;
+    use crate::domain::check::{Thresholds, Unit, Value};
 
     #[test]
     fn each_number_has_its_label_unit_and_ranges() {

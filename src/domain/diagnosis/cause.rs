@@ -5,8 +5,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::circumstances::{Circumstances, EventState, PartitionOwner, RowFacts};
+use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.

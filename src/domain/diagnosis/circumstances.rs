@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// After this long without a heartbeat an instance counts as dead, even if it is connected. Twice

@@ -6,8 +6,8 @@ use std::fmt;
 use uuid::Uuid;
 
 use super::circumstances::{Circumstances, IdleInstance};
-use crate::domain::tools::duration::coarse;
-use crate::domain::tools::instant::Instant;
+use crate::base::duration::coarse;
+use crate::base::instant::Instant;
 
 pub(super) const RESUME_INSTANCE: &str =
     "Resume an instance or start a new one. If one is stuck in startup, check its log";

@@ -5,10 +5,10 @@ use uuid::Uuid;
 use super::cause::{Cause, cause};
 use super::circumstances::{Circumstances, RowFacts};
 use super::remedy::{Remedy, by_use, remedies};
-use super::sentence;
+use super::wording;
+use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// A work table and, for projections, a perspective.
@@ -180,7 +180,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         let behind = explained.split_off(head + 1);
         behind.into_iter().filter(blocks_followers).collect()
     });
-    let notes = sentence::notes(&explained, head, &further, &counts, around);
+    let notes = wording::notes(&explained, head, &further, &counts, around);
     let subject = head
         .or_else(|| subject_without_head(&explained))
         .map(|index| explained.swap_remove(index));
@@ -209,7 +209,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     diagnosed.why = diagnosed
         .subject
         .as_ref()
-        .map(|(facts, cause)| sentence::why(facts, cause, around));
+        .map(|(facts, cause)| wording::why(facts, cause, around));
 
     diagnosed.asked = asked.and_then(|(place, (facts, cause))| {
         let (subject, _) = diagnosed.subject.as_ref()?;
@@ -224,10 +224,10 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
             .map(|_| subject.row.message_id);
 
         (subject.row.message_id != facts.row.message_id)
-            .then(|| sentence::asked(&facts, &cause, first, now))
+            .then(|| wording::asked(&facts, &cause, first, now))
     });
 
-    diagnosed.verdict = sentence::verdict(&diagnosed, around);
+    diagnosed.verdict = wording::verdict(&diagnosed, around);
     diagnosed.remedies = remedies(&diagnosed, around, service);
     diagnosed.advise(None);
     diagnosed

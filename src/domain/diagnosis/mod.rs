@@ -4,16 +4,16 @@
 //! A *lane* is one ordered sequence of rows: a stream's outbox, its inbox, or its items for one
 //! perspective.
 
-mod cause;
+pub mod cause;
 mod circumstances;
 mod health;
 mod lane;
 mod remedy;
-mod sentence;
 mod service;
 mod survey;
 #[cfg(test)]
 mod tests;
+mod wording;
 
 pub use cause::{Cause, cause};
 pub use circumstances::{

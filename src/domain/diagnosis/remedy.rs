@@ -6,12 +6,12 @@ use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
 use super::circumstances::{Circumstances, Promotion, RowFacts};
 use super::health::{FINISH_REWIND, RESTORE_MAP, RESUME_INSTANCE};
 use super::lane::Diagnosed;
-use super::sentence::{messages, runs_out};
+use super::wording::{messages, runs_out};
+use crate::base::instant::Instant;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
-use crate::domain::printed::Command;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
+use crate::invocation::suggest::Command;
 
 /// One thing an operator can do.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,10 +7,10 @@ use uuid::Uuid;
 
 use super::cause::{Cause, Unclaimed, cause};
 use super::circumstances::{Circumstances, HeldBack, InstanceFacts, RowFacts};
-use super::sentence::{phrase, takeover, why};
-use crate::domain::printed::command;
-use crate::domain::tools::instant::Instant;
+use super::wording::{phrase, takeover, why};
+use crate::base::instant::Instant;
 use crate::domain::work_row::WorkRow;
+use crate::invocation::suggest::command;
 
 /// Where to look for why messages are not grouped.
 pub(super) const LATE_GROUPING: &str =

@@ -6,10 +6,10 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::*;
+use crate::base::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 const OWN: Uuid = Uuid::from_u128(1);

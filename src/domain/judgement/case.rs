@@ -3,9 +3,9 @@
 use std::rc::Rc;
 
 use super::{Limits, status};
+use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::{self, ErrorSignature, signature};
-use crate::domain::tools::instant::Instant;
 
 /// The state of a dependency's circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

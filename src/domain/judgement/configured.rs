@@ -7,9 +7,9 @@ use std::str::FromStr;
 use super::case::simple;
 use super::rules::limit_retry;
 use super::{Case, Judgement, Limits, TriedRule, Verdict};
+use crate::base::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorSignature;
-use crate::domain::tools::glob::{Glob, MAX_PATTERN_BYTES};
 
 /// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]

@@ -5,10 +5,12 @@
 
 mod case;
 mod configured;
+mod phrases;
 mod prospects;
 mod rules;
 mod status;
-mod wording;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 use std::str::FromStr;
@@ -20,7 +22,7 @@ pub use self::case::{Breaker, Case};
 pub use self::configured::{ExceptionName, Pattern, Rule, StatusCondition};
 pub use self::prospects::Prospects;
 pub use self::rules::RULES;
-use super::tools::glob::Glob;
+use crate::base::glob::Glob;
 
 /// What to do about an error.
 #[derive(
@@ -209,6 +211,3 @@ impl Judge {
             .is_some_and(|seen| seen >= i64::from(self.limits_for(case.message_type).same_error))
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,8 +1,8 @@
 //! The built-in rules. The first match decides.
 
-use super::{Breaker, Case, Judgement, Limits, TriedRule, Verdict, wording};
+use super::{Breaker, Case, Judgement, Limits, TriedRule, Verdict, phrases};
+use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason as Reason;
-use crate::domain::tools::instant::Instant;
 
 pub struct BuiltIn {
     /// Its name, which scripts may rely on.
@@ -186,7 +186,7 @@ fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 /// The number of this failure reason is not known (facts §2), so only the error text decides.
 fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let missing =
-        case.error?.contains("EventBodyMissing") || case.says(wording::BODY_MISSING).is_some();
+        case.error?.contains("EventBodyMissing") || case.says(phrases::BODY_MISSING).is_some();
     missing.then(|| {
         (
             Verdict::Quarantine,
@@ -206,7 +206,7 @@ fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     };
     let what = what.or_else(|| {
         thrown()
-            .or_else(|| case.says(wording::TOO_LARGE))
+            .or_else(|| case.says(phrases::TOO_LARGE))
             .map(str::to_owned)
     })?;
 
@@ -219,7 +219,7 @@ fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let status = (case.status == Some(402)).then(|| "status 402".to_owned());
     let why = status.or_else(|| {
-        case.says(wording::DECLINED)
+        case.says(phrases::DECLINED)
             .map(|words| format!("the error contains `{words}`"))
     })?;
     Some((Verdict::Compensate, why))
@@ -237,7 +237,7 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
         .filter(|status| matches!(status, 401 | 403 | 407));
     let why = status.map(|status| format!("status {status}"));
     let from_error_text = || {
-        case.says(wording::BROKEN)
+        case.says(phrases::BROKEN)
             .or_else(|| sqlstate(case, &MISSING_STATES))
     };
     let why = why.or_else(|| from_error_text().map(str::to_owned))?;
@@ -396,7 +396,7 @@ fn transient_evidence(case: &Case<'_>) -> Option<String> {
     };
 
     thrown
-        .or_else(|| case.says(wording::PASSING))
+        .or_else(|| case.says(phrases::PASSING))
         .map(str::to_owned)
         .or_else(reason)
 }

@@ -177,8 +177,8 @@ fn of_grpc(lower: &str) -> Option<u16> {
 
 #[cfg(test)]
 mod tests {
+    use crate::base::instant::Instant;
     use crate::domain::judgement::{Case, Judge, Verdict};
-    use crate::domain::tools::instant::Instant;
 
     #[test]
     fn a_rejection_is_recognized_in_any_language() {

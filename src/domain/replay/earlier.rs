@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::change::Objection;
-use crate::domain::printed::command;
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
+use crate::invocation::suggest::command;
 
 /// The messages that have an order among themselves (facts §4).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

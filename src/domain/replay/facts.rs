@@ -3,12 +3,12 @@
 use uuid::Uuid;
 
 use super::choice::Choice;
-use super::held::Holder;
+use super::holder::Holder;
 use super::order::LaterRan;
 use super::placement::{FormerPlace, Place};
+use crate::base::instant::Instant;
 use crate::domain::rerun::Evidence;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 
 #[derive(Clone, Debug)]
 pub struct Facts {

@@ -1,10 +1,10 @@
 //! The rules of replay: which dead letter an id means, who owns it, where it goes in its stream,
-//! what is lost, and the objections. [`crate::store::service::replay_facts`] supplies the facts.
+//! what is lost, and the objections. [`crate::store::service::dead_letters::replay_facts`] supplies the facts.
 
 pub mod choice;
 pub mod earlier;
 pub mod facts;
-pub mod held;
+pub mod holder;
 pub mod objections;
 pub mod order;
 pub mod ownership;

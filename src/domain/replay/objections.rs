@@ -8,15 +8,15 @@ use super::order::{Cursor, LaterEvents};
 use super::ownership::Owner;
 use super::placement::{Place, Tail};
 use super::restore::{EVENT_FLAGS, Restoration};
+use crate::base::instant::Instant;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::printed::command;
 use crate::domain::recovery_policy::policy;
 use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, Route};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
-use crate::domain::tools::instant::Instant;
+use crate::invocation::suggest::command;
 
 /// Allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";

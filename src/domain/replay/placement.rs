@@ -6,8 +6,8 @@
 
 use uuid::Uuid;
 
-use crate::domain::tools::ids::uuid_v7_millis;
-use crate::domain::tools::instant::Instant;
+use crate::base::ids::uuid_v7_millis;
+use crate::base::instant::Instant;
 
 /// The waiting rows of the stream, as seen from the message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -6,9 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Definition, Saga, Standing};
-use crate::domain::tools::amount::Amount;
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::instant::Instant;
+use crate::base::amount::Amount;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
 
 /// What a report says of one saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -276,8 +276,8 @@ fn normalized_key(key: &str) -> String {
 mod tests {
     use std::time::Duration;
 
-    use super::super::checkout;
     use super::*;
+    use crate::domain::saga::checkout;
 
     const AS_OF: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 

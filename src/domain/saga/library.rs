@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::row::{Row, parse_flag};
 use super::stuck::{Judgement, Reason, Test, for_so_long};
 use super::{Definition, Messages, Saga};
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 pub const ABANDONED: &str = "Abandoned";
 /// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql

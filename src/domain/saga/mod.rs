@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use self::call::{Call, Probe};
 use super::invariant::RepairPolicy;
-use super::tools::json_path::WhereClause;
+use crate::base::json_path::WhereClause;
 
 pub use self::row::{Row, Saga};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{Definition, Saga, Standing};
-use crate::domain::tools::amount::Amount;
-use crate::domain::tools::instant::Instant;
+use crate::base::amount::Amount;
+use crate::base::instant::Instant;
 
 /// Counts sagas by standing, and collects their durations.
 #[derive(Clone, Debug, Default)]
@@ -138,8 +138,8 @@ impl Period {
 
 #[cfg(test)]
 mod tests {
-    use super::super::checkout;
     use super::*;
+    use crate::domain::saga::checkout;
 
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
@@ -227,7 +227,7 @@ mod tests {
     #[test]
     fn a_period_begins_on_the_hour_the_day_and_on_monday() {
         // 2026-11-30 was a Monday.
-        let time = |text: &str| super::super::row::parse_time(text).unwrap();
+        let time = |text: &str| crate::domain::saga::row::parse_time(text).unwrap();
         let late = time("2026-12-06T23:59:59Z");
         assert_eq!(Period::Hour.of(late), Some(time("2026-12-06T23:00:00Z")));
         assert_eq!(Period::Day.of(late), Some(time("2026-12-06T00:00:00Z")));

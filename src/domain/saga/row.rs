@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use chrono::DateTime;
 
-use crate::domain::tools::amount::Amount;
-use crate::domain::tools::instant::Instant;
+use crate::base::amount::Amount;
+use crate::base::instant::Instant;
 
 /// A row: its columns by name, each value as text.
 pub type Row = BTreeMap<String, Option<String>>;

@@ -1,7 +1,7 @@
 //! The steps of a saga. Partial completion is reported as a state of its own.
 
 use super::row::{Row, parse_flag, parse_time};
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// One report on a step. A later report supersedes it.
 #[derive(Clone, Debug, PartialEq, Eq)]

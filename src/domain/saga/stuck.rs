@@ -4,8 +4,8 @@
 //! moves is not stuck.
 
 use super::{Definition, Saga, Standing};
-use crate::domain::tools::duration::coarse;
-use crate::domain::tools::instant::Instant;
+use crate::base::duration::coarse;
+use crate::base::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
@@ -157,8 +157,8 @@ pub fn for_so_long(now: Instant, since: Instant) -> String {
 mod tests {
     use std::time::Duration;
 
-    use super::super::checkout;
     use super::*;
+    use crate::domain::saga::checkout;
 
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 

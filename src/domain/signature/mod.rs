@@ -7,6 +7,8 @@ mod exception;
 mod localized;
 mod scrub;
 mod shape;
+#[cfg(test)]
+mod tests;
 
 use std::fmt;
 use std::str::FromStr;
@@ -200,6 +202,3 @@ impl Serialize for ErrorSignature {
         serializer.collect_str(self)
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -100,8 +100,8 @@ fn push_blanked(word: &str, shape: &mut String) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::instant::Instant;
     use crate::domain::judgement::{Case, Judge};
-    use crate::domain::tools::instant::Instant;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 

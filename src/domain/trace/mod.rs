@@ -1,7 +1,7 @@
 //! Everything that is known about one message, across all tables.
 
+mod location;
 mod timeline;
-mod whereabouts;
 
 use std::collections::BTreeSet;
 
@@ -9,8 +9,8 @@ use uuid::Uuid;
 
 use super::dead_letter::RecoveryRules;
 use super::incarnation::Incarnation;
-use super::tools::instant::Instant;
 use super::work_row::WorkRow;
+use crate::base::instant::Instant;
 
 pub use timeline::Entry;
 

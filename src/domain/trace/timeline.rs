@@ -3,12 +3,11 @@
 use uuid::Uuid;
 
 use super::MessageTrace;
+use crate::base::instant::Instant;
+use crate::base::text::first_line;
 use crate::domain::dead_letter::Next;
-use crate::domain::incarnation::Incarnation;
-use crate::domain::incarnation::NEVER_RAN;
+use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::tables::SourceTable;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::first_line;
 use crate::domain::work_row::WorkRow;
 
 /// One thing that happened, or will.

@@ -1,13 +1,13 @@
 //! The effect of a repair: either a statement that commits together with its record, or a command
 //! that receives the repair's key.
 
-use crate::context::Context;
 use crate::domain::saga::call::{Call, Callee, REPAIR_KEY, VERSION, arguments};
 use crate::domain::saga::repair::Effect;
 use crate::error::{ExitStatus, Result};
 use crate::sagas::process::{self, Termination};
+use crate::session::context::Context;
 use crate::store::Request;
-use crate::store::record::repairs::{Refusal, RepairAttempt};
+use crate::store::operator::repairs::{Refusal, RepairAttempt};
 
 /// Runs the effect. A refusal means that nothing was done. An error means that the database is
 /// unreachable.

@@ -7,25 +7,25 @@
 
 use uuid::Uuid;
 
-use crate::changes::verbs::disposition::{Author, DispositionGuard};
-use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::hold::{HoldOptions, Holding};
-use crate::changes::verbs::park::{Parking, ResetFlag};
-use crate::changes::verbs::promote::{PromoteOptions, Promoting};
+use crate::changes::verbs::dead_letters::hold::{HoldOptions, Holding};
+use crate::changes::verbs::dead_letters::{Author, DispositionGuard};
+use crate::changes::verbs::guards::handover::{Handover, HandoverGuard};
 use crate::changes::verbs::undo::{self, Undoing};
-use crate::changes::work::Guards;
-use crate::changes::work::retention::RetentionFlag;
+use crate::changes::verbs::work_rows::Guards;
+use crate::changes::verbs::work_rows::park::{Parking, ResetFlag};
+use crate::changes::verbs::work_rows::promote::{PromoteOptions, Promoting};
+use crate::changes::verbs::work_rows::retention::RetentionFlag;
 use crate::changes::{Verb, as_part};
-use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
-use crate::domain::printed::command;
 use crate::domain::saga::{Definition, Saga};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::moment::Moment;
-use crate::store::record::repairs::{self, Refusal};
+use crate::flags::time::Moment;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::repairs::{self, Refusal};
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
 use crate::store::service::writes::promotion;

@@ -16,22 +16,22 @@ use self::hold::{Held, Pending};
 pub use self::record::{RepairOptions, not_one, status};
 use self::record::{outcome, request};
 pub use self::task::{By, Task};
-use super::ask::Questions;
+use super::probe::Questions;
+use crate::base::instant::Instant;
 use crate::changes;
-use crate::context::Context;
 use crate::domain::change::Outcome;
-use crate::domain::printed::command;
 use crate::domain::saga::Standing;
 use crate::domain::saga::repair::{
     Effect, Key, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, Result as Judged,
     State, is_late, judge,
 };
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::repairs::{self, Refusal, RepairAttempt};
+use crate::store::operator::{approvals, bulk};
 use crate::store::postgres::named_lock::Attempt;
-use crate::store::record::repairs::{self, Refusal, RepairAttempt};
-use crate::store::record::{approvals, bulk};
 use crate::store::service::sagas;
 use crate::store::{Request, Unfinished};
 
@@ -132,7 +132,7 @@ pub async fn run_planned(
 ) -> Result<Repaired> {
     let key = key(context, task).await?;
     let lock = lock(context, &key).await?;
-    let by = changes::bulk::by(request);
+    let by = changes::engine::bulk::by(request);
     let attempted = match &lock {
         Attempt::Held(_) => {
             attempt(
@@ -187,7 +187,7 @@ async fn end(
 ) -> Result<Repaired> {
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
-    let by = changes::bulk::by(request);
+    let by = changes::engine::bulk::by(request);
     context
         .store
         .end_repair(request, key.id(), result, &outcome, &by, planned)

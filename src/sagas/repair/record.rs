@@ -9,12 +9,12 @@ use uuid::Uuid;
 use super::AttemptResult;
 use super::task::{By, Task};
 use crate::changes::new_request;
-use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::domain::printed::{command, quote};
 use crate::domain::saga::repair::{Key, ParticipantAnswer, Repair, Result as Judged, State};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
+use crate::invocation::suggest::{command, quote};
+use crate::session::context::Context;
 use crate::store::Request;
 
 /// The parameters of a repair's operation, which are enough to carry it out later.

@@ -8,7 +8,7 @@ use crate::domain::saga::repair::{
     Key, NOTHING_LEFT, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, State, unproved,
 };
 use crate::domain::saga::{Definition, Saga, Standing};
-use crate::store::record::repairs::Refusal;
+use crate::store::operator::repairs::Refusal;
 
 const AGAIN: &str = "--again";
 

@@ -10,7 +10,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::instant;
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 /// Longer arrays are bound, because the server reads them faster in binary.
 const LONGEST_ARRAY: usize = 256;

@@ -7,7 +7,7 @@ use sqlx::Connection;
 use super::connect;
 use super::progress::{Backend, Progress};
 use super::statement::bare;
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 queries! {
     // Cancels a backend's statement, provided that it is still in our transaction.

@@ -2,8 +2,8 @@
 
 use sqlx::postgres::PgDatabaseError;
 
-use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus};
+use crate::invocation::suggest::command;
 
 /// The service's function that tells whether an instance is alive (facts §1.7).
 pub const RULE: &str = "wh_instance_is_live";

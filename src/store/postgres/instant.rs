@@ -12,7 +12,7 @@ use sqlx::postgres::{
 };
 use sqlx::{Decode, Encode, Type};
 
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 impl Type<Postgres> for Instant {
     fn type_info() -> PgTypeInfo {

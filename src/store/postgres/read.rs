@@ -8,16 +8,16 @@ use sqlx::postgres::{PgConnection, PgRow};
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::ahead::Answers;
 use super::argument::ServiceName;
 use super::batch::Queue;
+use super::catalog::Capabilities;
 use super::depth::Bounds;
 use super::failure::failure;
-use super::found::Capabilities;
 use super::notes::Notes;
+use super::prefetch::Answers;
 use super::session::{Fit, Limits, settings};
 use super::statement::Statement;
-use crate::domain::tools::instant::Instant as Time;
+use crate::base::instant::Instant as Time;
 use crate::error::{Error, Result};
 
 /// A transaction in which the server itself refuses every change, and which is always rolled back.

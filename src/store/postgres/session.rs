@@ -9,25 +9,25 @@ use futures_util::FutureExt;
 use sqlx::postgres::{PgConnection, PgRow};
 use sqlx::{AssertSqlSafe, Connection, FromRow};
 
-use super::ahead::Answers;
 use super::argument::constant;
 use super::batch::Queue;
+use super::catalog::Capabilities;
 use super::depth::{Bounds, Cut, Depth};
 use super::failure::failure;
-use super::found::Capabilities;
-use super::names::quoted;
 use super::notes::Notes;
+use super::prefetch::Answers;
 use super::progress::{Backend, Progress};
 use super::query::Query;
+use super::quoting::quoted;
 use super::read::ReadTx;
 use super::statement::{with_literals, without_comments};
+use crate::base::instant::Instant;
 use crate::domain::scope::Scope;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
 
 queries! {
-    SETTINGS = [sql!("postgres/session/settings.sql")];
+    SETTINGS = [include_str!("session/settings.sql")];
 }
 
 /// Timeouts of the connection and of each statement.

@@ -11,8 +11,8 @@ use sqlx::postgres::PgArguments;
 use sqlx::{Arguments, AssertSqlSafe, Encode, Postgres, Type, TypeInfo};
 
 use super::argument::Argument;
+use super::catalog::Capabilities;
 use super::depth::Cut;
-use super::found::Capabilities;
 use super::query::{NOTHING, Query};
 use super::session::Fit;
 

@@ -8,9 +8,9 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::screens::Screens;
 
-mod catalog;
 mod chaos;
 mod ledger;
+mod scenarios;
 
 /// The policy compensates, at once after the deadline.
 fn by_policy(policy: &str) -> String {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use crate::generated::promise::{broken, now};
+use crate::docs::generated::field_versions::{broken, now};
 use crate::support::release::Release;
 
 #[derive(Deserialize)]

@@ -3,13 +3,13 @@
 mod as_sent;
 mod by_service;
 mod contract;
-mod earlier;
+mod earlier_messages;
+mod later_messages;
 mod objections;
-mod order;
-mod places;
+mod ownership;
+mod placement;
 mod races;
-mod restores;
-mod services;
+mod restored_columns;
 
 use serde_json::Value;
 use uuid::Uuid;

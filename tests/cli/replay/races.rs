@@ -5,7 +5,7 @@ use sqlx::postgres::PgListener;
 use std::time::Duration;
 use uuid::Uuid;
 
-use super::places::{dead_event, ids};
+use super::placement::{dead_event, ids};
 use super::{OUT_OF_ORDER, command, dead_letter, done, refused};
 use crate::on_every_era_and_e;
 use crate::support::data::{DeadLetter, WorkTable};

@@ -1,15 +1,18 @@
 //! `stream blocked` and `stream show`.
 
-mod asked;
+mod blocked_arguments;
+mod blocked_list;
+mod blocked_remedies;
 mod causes;
-mod hindrances;
+mod consistency;
+mod delays;
+mod erase;
 mod inbox;
-mod list;
-mod odd;
+mod inbox_chain;
+mod odd_rows;
 mod outbox;
 mod perspective;
 mod show;
-mod together;
 
 use std::collections::BTreeSet;
 

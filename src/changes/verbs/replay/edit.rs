@@ -11,14 +11,12 @@ use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::replay::facts::Body;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tables::WorkTable;
-use crate::domain::tables::table_name;
+use crate::domain::tables::{WorkTable, table_name};
 use crate::error::{Error, Result};
-use crate::store::record::images;
-use crate::store::service::notify;
+use crate::store::operator::images;
 use crate::store::service::writes::dispositions::{self, Decision, Entry};
 use crate::store::service::writes::edits::{self, EditOutcome};
-use crate::store::service::writes::{compared, replay};
+use crate::store::service::writes::{replay, result_check, wakeups};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct Editing {
@@ -157,7 +155,8 @@ impl Editing {
         };
 
         let operation = tx.operation_id();
-        compared::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())]).await?;
+        result_check::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())])
+            .await?;
         let others: Vec<Uuid> = choice
             .others
             .iter()
@@ -165,7 +164,7 @@ impl Editing {
             .collect();
         let instead = vec![letter.dead_letter_id; others.len()];
         let superseded = replay::supersede(tx, &others, &instead).await?;
-        let notified = notify::work(tx, table, &[known.facts.stream_id]).await?;
+        let notified = wakeups::work(tx, table, &[known.facts.stream_id]).await?;
         let mut after = known.after(&superseded);
         after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
         after["message_id"] = json!(self.edit.message_id);

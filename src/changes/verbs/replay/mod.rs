@@ -3,14 +3,14 @@
 mod edit;
 mod options;
 mod order;
-mod outlook;
 mod plan;
+mod prediction;
 mod sagas;
-mod unknown;
+mod unknown_ids;
 mod verb;
 
 pub use edit::{Editing, object_to_uneditable};
 pub use options::Options;
 pub use order::StreamOrder;
-pub use outlook::{Outlook, outlooks};
+pub use prediction::{Outlook, outlooks};
 pub use verb::{Replaying, replaying};

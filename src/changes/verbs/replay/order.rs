@@ -7,7 +7,6 @@ use uuid::Uuid;
 
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::printed::command;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::replay::earlier::{Batch, DeadLetterQueues, StreamLetter};
 use crate::domain::replay::facts::{Details, Habits};
@@ -17,9 +16,10 @@ use crate::domain::replay::placement::{FormerPlace, Neighbours};
 use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
+use crate::invocation::suggest::command;
 use crate::store::ReadTx;
-use crate::store::service::replay_owners::{self, ReplayCandidates};
-use crate::store::service::{replay_facts, replay_order};
+use crate::store::service::dead_letters::replay_owners::{self, ReplayCandidates};
+use crate::store::service::dead_letters::{replay_facts, replay_order};
 
 /// The earlier and later messages in the streams of some dead letters.
 pub struct StreamOrder {

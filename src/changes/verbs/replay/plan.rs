@@ -8,9 +8,10 @@ use uuid::Uuid;
 
 use super::options::Options;
 use super::order::StreamOrder;
-use super::unknown::UnknownIds;
-use crate::changes::verbs::disposition;
-use crate::changes::verbs::handover::unknown_rival;
+use super::unknown_ids::UnknownIds;
+use crate::base::instant::Instant;
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover::unknown_rival;
 use crate::domain::change::{Planned, Target};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::recovery_policy::policy;
@@ -24,17 +25,17 @@ use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
 use crate::domain::status::RecoveryStatus;
-use crate::domain::tables::WorkTable;
-use crate::domain::tables::table_name;
-use crate::domain::tools::instant::Instant;
+use crate::domain::tables::{WorkTable, table_name};
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
-use crate::store::record::closed_sagas::Sought;
-use crate::store::service::capabilities::Capabilities;
-use crate::store::service::dead_letters::UnreadableLetter;
-use crate::store::service::{
-    campaigns, instances, replay_facts, replay_owners, rerun, service_settings,
+use crate::store::operator::closed_sagas::Sought;
+use crate::store::service::dead_letters::{
+    UnreadableLetter, campaigns, replay_facts, replay_owners,
 };
+use crate::store::service::health::instances;
+use crate::store::service::messages::rerun;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::service_settings;
 
 #[derive(Clone, Debug)]
 pub struct Item {
@@ -69,7 +70,7 @@ pub(super) async fn locate(
     let (found, choices) = resolve(tx, ids, options).await?;
     let locate = |(named, choice): (Uuid, Option<Choice>)| {
         if let Some(odd) = unreadable(&found.unreadable, named) {
-            return disposition::unreadable(named, odd);
+            return dead_letters::unreadable(named, odd);
         }
 
         let choice = choice.filter(|choice| choice.ambiguous.is_empty());
@@ -151,7 +152,7 @@ pub async fn plan(
     let mut planned = Vec::with_capacity(choices.len());
     for (named, choice) in choices {
         if let Some(odd) = unreadable(&found.unreadable, named) {
-            planned.push(disposition::unreadable(named, odd));
+            planned.push(dead_letters::unreadable(named, odd));
             continue;
         }
 
@@ -443,7 +444,7 @@ impl Planner<'_> {
         let may_be_misplaced =
             details.event.is_some() && details.before.is_some_and(|before| before.was_requeued);
         let saved = if may_be_misplaced { None } else { former };
-        let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
+        let made = crate::base::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
 
         Unplaced {

@@ -13,7 +13,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::record::closed_sagas::{self, Sought};
+use crate::store::operator::closed_sagas::{self, Sought};
 
 /// Returns the saga definitions to check against. An unreadable configuration is an error, unless
 /// closed sagas are included.

@@ -10,8 +10,10 @@ use uuid::Uuid;
 use super::options::Options;
 use super::plan::{Item, locate, plan};
 use super::sagas;
-use crate::changes::verbs::disposition;
-use crate::changes::{HANDED_OVER, Locks, OnLocked, Subject, Verb, bulk, done, moved};
+use crate::base::duration::exact;
+use crate::changes::engine::bulk;
+use crate::changes::verbs::dead_letters::record_before;
+use crate::changes::{HANDED_OVER, Locks, OnLocked, Subject, Verb, done, moved};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::longest_wait;
@@ -19,17 +21,16 @@ use crate::domain::replay::choice::{Choice, replay_table};
 use crate::domain::saga::Definition;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::duration::exact;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
-use crate::store::record::bulk::Members;
-use crate::store::record::closed_sagas::Sought;
-use crate::store::record::operations;
-use crate::store::service::capabilities::Capabilities;
-use crate::store::service::notify::Notified;
+use crate::store::operator::bulk::Members;
+use crate::store::operator::closed_sagas::Sought;
+use crate::store::operator::operations;
+use crate::store::service::dead_letters::{self, replay_facts};
+use crate::store::service::schema::capabilities::Capabilities;
 use crate::store::service::writes::recovery;
 use crate::store::service::writes::replay::{self, Observed, Replayed};
-use crate::store::service::{dead_letters, notify, replay_facts};
+use crate::store::service::writes::wakeups::{self, Notified};
 use crate::store::{AuditedTx, ReadTx};
 
 /// How many items are recorded at once. Their audit values are large.
@@ -253,7 +254,7 @@ impl Verb for Replaying {
         // of unknown triggers.
         let records_at_once = !by_service && tx.capabilities().unknown.is_empty();
         if !records_at_once {
-            disposition::record_before(tx, items).await?;
+            record_before(tx, items).await?;
         }
 
         for table in WorkTable::ALL {
@@ -279,7 +280,8 @@ impl Verb for Replaying {
                 self.follow_up(tx, table, &handed_over, &mut related)
                     .await?;
 
-                let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);
+                let everyone =
+                    Notified::Everyone(wakeups::everyone(tx, wakeups::DEAD_LETTER).await?);
                 notified.extend(
                     handed_over
                         .iter()
@@ -456,7 +458,7 @@ impl Replaying {
             .superseded
             .extend(replay::supersede(tx, &given_up, &replayed).await?);
         let streams: Vec<Option<Uuid>> = members.iter().map(|item| item.facts.stream_id).collect();
-        notify::work(tx, table, &streams).await
+        wakeups::work(tx, table, &streams).await
     }
 }
 

@@ -12,15 +12,15 @@ use serde_json::Value;
 use uuid::Uuid;
 
 pub use self::verb::Undoing;
-use super::rerun::RerunGuard;
-use crate::changes::work::cap;
+use super::guards::rerun::RerunGuard;
+use crate::changes::verbs::work_rows::attempt_limit;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
-use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::{self, was_given};
-use crate::store::record::bulk::Operation;
-use crate::store::record::undo::undone_operation;
+use crate::invocation::suggest::command;
+use crate::store::operator::bulk::Operation;
+use crate::store::operator::undo::undone_operation;
 
 pub fn items(count: u64) -> String {
     if count == 1 {
@@ -87,7 +87,7 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
     })?;
 
     Ok(Undoing::new(Options {
-        reset_attempts: was_given(parameters, cap::RESET),
+        reset_attempts: was_given(parameters, attempt_limit::RESET),
         max_attempts: max_attempts.unwrap_or(options.max_attempts),
         rerun: RerunGuard::recorded(parameters),
         ..options

@@ -5,26 +5,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::{Options, UndoMethod};
-use crate::changes::verbs::{disposition, handover, rerun};
-use crate::changes::work::{cap, retention};
-use crate::changes::{side_effects, work};
+use crate::base::instant::Instant;
+use crate::changes::engine::side_effects;
+use crate::changes::verbs;
+use crate::changes::verbs::guards::{handover, rerun};
+use crate::changes::verbs::work_rows::{self, attempt_limit, retention};
 use crate::domain::change::{Action, Objection, Planned, Target};
-use crate::domain::printed::command;
 use crate::domain::replay::earlier::Requeue;
 use crate::domain::rerun::Route;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::ReadTx;
-use crate::store::Statement;
-use crate::store::record::retention as retained;
-use crate::store::record::undo::{self, DoneItem};
-use crate::store::service::rerun::EvidenceById;
-use crate::store::service::rerun::ask_of_dead_letters;
-use crate::store::service::service_settings;
-use crate::store::service::writes::compared::{self, ByOrdinal, RowDifference};
-use crate::store::service::{dead_letters, instances};
+use crate::invocation::suggest::command;
+use crate::store::operator::retention as retained;
+use crate::store::operator::undo::{self, DoneItem};
+use crate::store::service::health::instances;
+use crate::store::service::messages::rerun::{EvidenceById, ask_of_dead_letters};
+use crate::store::service::writes::result_check::{self, ByOrdinal, RowDifference};
+use crate::store::service::{dead_letters, service_settings};
+use crate::store::{ReadTx, Statement};
 
 /// A recorded item, with the current state of its rows.
 #[derive(Clone, Debug)]
@@ -162,7 +161,7 @@ pub async fn plan(
         {
             if row.parked() {
                 item.warnings.extend(
-                    cap::fate_while_parked(&row, tx.capabilities())
+                    attempt_limit::fate_while_parked(&row, tx.capabilities())
                         .filter(|_| !options.reset_attempts),
                 );
             }
@@ -326,7 +325,8 @@ impl Drift {
                 .clone()
                 .filter(|done| table.is_none() || done.work_table == table);
             let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
-            (!ordinals.is_empty()).then(|| compared::ask(tx, table, options.operation, &ordinals))
+            (!ordinals.is_empty())
+                .then(|| result_check::ask(tx, table, options.operation, &ordinals))
         };
 
         rows.chain(letters).filter_map(ask).collect()
@@ -348,14 +348,14 @@ impl Drift {
                 let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
                 drift
                     .rows
-                    .extend(compared::rows(tx, table, options.operation, &ordinals).await?);
+                    .extend(result_check::rows(tx, table, options.operation, &ordinals).await?);
             }
         }
 
         if options.method != UndoMethod::Row {
             tx.capabilities().require_dead_letters()?;
             let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
-            drift.letters = compared::dead_letters(tx, options.operation, &ordinals).await?;
+            drift.letters = result_check::dead_letters(tx, options.operation, &ordinals).await?;
         }
 
         Ok(drift)
@@ -532,9 +532,10 @@ fn warn_of_fate(
 
     if sooner {
         item.warnings
-            .extend(work::at_most_once(&row).map(|objection| objection.message));
+            .extend(work_rows::at_most_once(&row).map(|objection| objection.message));
         if !options.reset_attempts && row.is_at_cap(options.max_attempts) {
-            item.warnings.push(cap::fate(&row, options.max_attempts));
+            item.warnings
+                .push(attempt_limit::fate(&row, options.max_attempts));
         }
     }
 
@@ -568,7 +569,7 @@ async fn object_to_second_run(
         return Ok(());
     }
 
-    let mut found = disposition::find(tx, &ids, false).await?;
+    let mut found = verbs::dead_letters::find(tx, &ids, false).await?;
     tx.foresee(dead_letters::ask_history(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
 

@@ -7,15 +7,14 @@ use uuid::Uuid;
 
 use super::plan::{Item, find, plan};
 use super::{Options, UndoMethod};
-use crate::changes::work::{cap, is_due, with_notified};
+use crate::changes::verbs::work_rows::{attempt_limit, is_due, with_notified};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::record;
-use crate::store::record::images;
-use crate::store::service::notify::{self, Notified};
+use crate::store::operator::{self, images};
 use crate::store::service::writes::undo::{self, Promoted};
+use crate::store::service::writes::wakeups::{self, Notified};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -111,7 +110,7 @@ impl Undoing {
         if !claimable.is_empty() {
             changes
                 .notified
-                .insert(table, notify::work(tx, table, &claimable).await?);
+                .insert(table, wakeups::work(tx, table, &claimable).await?);
         }
 
         Ok(())
@@ -197,7 +196,7 @@ impl Verb for Undoing {
     }
 
     fn overrides(&self) -> Vec<&'static str> {
-        let reset = self.options.reset_attempts.then_some(cap::RESET);
+        let reset = self.options.reset_attempts.then_some(attempt_limit::RESET);
         reset
             .into_iter()
             .chain(self.options.rerun.given())
@@ -245,7 +244,7 @@ impl Verb for Undoing {
             let Options {
                 operation, method, ..
             } = self.options;
-            let done = record::undo::done(tx, operation, ids, method.by_message()).await?;
+            let done = operator::undo::done(tx, operation, ids, method.by_message()).await?;
             let rows = done
                 .iter()
                 .filter(|_| method.has_row() && method != UndoMethod::PutBack);
@@ -308,7 +307,7 @@ impl Verb for Undoing {
             && self.options.action != Action::Note
             && items.iter().any(due)
         {
-            notify::everyone(tx, notify::DEAD_LETTER).await?;
+            wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
         }
 
         Ok(items

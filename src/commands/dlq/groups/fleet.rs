@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::{ByError, ErrorLine, error_text, fetch, lines};
-use crate::commands::{depth, next_steps};
-use crate::domain::printed::command;
 use crate::error::{ExitStatus, Result};
-use crate::fleet::{self, Fleet};
-use crate::store::service::dead_letter_groups::Group;
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::invocation::suggest::command;
+use crate::output::format::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::reporting::{next_steps, partial_reads};
+use crate::session::fleet::{self, Fleet};
+use crate::store::service::dead_letters::groups::Group;
 
 /// One error in all services. There is at least one share, and the largest comes first.
 pub struct FleetGroup {
@@ -30,7 +30,7 @@ impl ByError {
         let layout = fleet.console.layout().clone();
         layout.shown(&KIND)?;
         let answers = fleet.ask(async |context| {
-            depth::choose(context, layout.is_for_people())?;
+            partial_reads::choose(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
 
             // An error that is rare in each service may be the most frequent of the fleet, so
@@ -41,7 +41,7 @@ impl ByError {
                 .local_times()
                 .iter()
                 .for_each(|note| context.console.note(note));
-            depth::warn(context);
+            partial_reads::warn(context);
             Ok(homes)
         });
 

@@ -1,25 +1,25 @@
 //! `whizbang dlq groups`: dead letters that failed with the same error.
 
-mod choices;
 pub mod fleet;
+mod suggestions;
 
 use std::collections::BTreeMap;
 
 use clap::Args;
 use serde_json::json;
 
-use crate::commands::histogram::GroupFlags;
-use crate::commands::next_steps;
-use crate::context::Context;
+use crate::base::text::{counted, truncate_width};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalized, signature};
-use crate::domain::tools::text::{counted, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
+use crate::output::format::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
+use crate::reporting::histogram::GroupFlags;
+use crate::reporting::next_steps;
+use crate::session::context::Context;
 use crate::store::ReadTx;
-use crate::store::service::dead_letter_groups::{self, Details, Group, Groups};
-use crate::store::service::poison;
-use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
+use crate::store::service::dead_letters::groups::{self, Details, Group, Groups};
+use crate::store::service::work_rows::poison;
 
 #[derive(Args, Clone, Debug)]
 pub struct ByError {
@@ -64,7 +64,7 @@ impl ByError {
             .find(|(_, (found, _))| !found.groups.is_empty());
         let steps = match first.filter(|_| for_people) {
             Some((home, (found, _))) => {
-                choices::of(context, home, &self.filter, &found.groups).await
+                suggestions::of(context, home, &self.filter, &found.groups).await
             }
             None => Vec::new(),
         };
@@ -141,7 +141,7 @@ async fn fetch(
                     verdicts,
                     first_appearance: true,
                 };
-                let groups = dead_letter_groups::groups(tx, filter, limit, details).await?;
+                let groups = groups::groups(tx, filter, limit, details).await?;
                 homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
             }
 

@@ -11,9 +11,9 @@ use uuid::Uuid;
 use super::keys::{BINDINGS, Chosen};
 use super::page::Page;
 use super::row::{Band, Details, Row, Section, Target};
-use crate::domain::catalog::{self, Effect};
-use crate::domain::printed::{Command, NAMES};
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
+use crate::invocation::catalog::{self, Effect};
+use crate::invocation::suggest::{Command, NAMES};
 
 /// How far Page Up and Page Down move.
 const PAGE: isize = 10;

@@ -6,18 +6,18 @@ use tokio::process::Command;
 use uuid::Uuid;
 
 use super::row::{Details, Row, Target};
+use crate::base::instant::Instant;
+use crate::base::text::counted;
 use crate::commands::audit::list::counts;
-use crate::commands::child_process::{self, ChildGuard};
-use crate::context::Context;
-use crate::domain::catalog;
 use crate::domain::change::Action;
-use crate::domain::printed::{self, program};
-use crate::domain::shell::quote_argument;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::record::audit::Operation;
-use crate::ui::DISCARD_TYPEAHEAD;
+use crate::invocation::catalog;
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{self, program};
+use crate::output::terminal::DISCARD_TYPEAHEAD;
+use crate::session::child_process::{self, ChildGuard};
+use crate::session::context::Context;
+use crate::store::operator::audit::Operation;
 
 /// Starts commands on the same database as the screen.
 pub struct Launcher {
@@ -56,7 +56,7 @@ impl Launcher {
 /// The command as one would type it.
 pub fn shown(words: &[String]) -> String {
     let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
-    printed::Command::new(words.join(" ")).line()
+    suggest::Command::new(words.join(" ")).line()
 }
 
 /// A command that has ended.
@@ -104,7 +104,7 @@ impl Finished {
         let records = own
             .map_or(operations, std::slice::from_ref)
             .iter()
-            .map(|one| printed::Command::new(format!("audit show {}", one.operation_id)).line());
+            .map(|one| suggest::Command::new(format!("audit show {}", one.operation_id)).line());
         let acknowledged = self.words.iter().skip_while(|word| *word != "--ack").nth(1);
         let title =
             acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));

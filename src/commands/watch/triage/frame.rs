@@ -14,12 +14,12 @@ use super::board::{Board, Mode, is_read_only};
 use super::keys::BINDINGS;
 use super::page::{Line, Page};
 use super::row::{Band, Details};
-use crate::domain::printed::program;
-use crate::domain::shell::quote_argument;
-use crate::domain::tools::duration::coarse;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::{escape_terminal, truncate_width};
-use crate::view::{sparkline, wrap};
+use crate::base::duration::coarse;
+use crate::base::instant::Instant;
+use crate::base::text::{escape_terminal, truncate_width};
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::program;
+use crate::output::format::{sparkline, wrap};
 
 /// From this height on, the screen has room for the table of work rows and for more rows in each
 /// section.

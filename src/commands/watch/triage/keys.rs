@@ -6,7 +6,7 @@
 use uuid::Uuid;
 
 use super::row::{Group, Target};
-use crate::domain::printed::quote;
+use crate::invocation::suggest::quote;
 
 /// What the user has selected or marked.
 #[derive(Debug, Default)]

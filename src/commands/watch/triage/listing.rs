@@ -3,11 +3,11 @@
 use serde_json::Value;
 
 use super::row::{Details, Group, Row, Target};
-use crate::domain::printed::quote;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::text::first_line;
-use crate::domain::tools::time_input::parse_time;
-use crate::view::{short_error, short_type};
+use crate::base::instant::Instant;
+use crate::base::text::first_line;
+use crate::base::time_input::parse_time;
+use crate::invocation::suggest::quote;
+use crate::output::format::{short_error, short_type};
 
 /// The most rows of one list. For more, the command line is the better tool.
 const LIMIT: u32 = 200;

@@ -6,6 +6,7 @@
 
 mod board;
 mod child;
+mod event_loop;
 mod frame;
 mod keys;
 mod listing;
@@ -13,8 +14,7 @@ mod outline;
 mod page;
 mod reader;
 mod row;
-mod session;
 #[cfg(test)]
 mod tests;
 
-pub use session::{Options, run};
+pub use event_loop::{Options, run};

@@ -2,15 +2,17 @@
 
 use super::listing::Listing;
 use super::row::{Band, Details, Row, Section, Target};
-use crate::checks::Finding;
-use crate::commands::needs;
 use crate::commands::watch::sample::Sample;
 use crate::domain::check::State;
-use crate::store::record::activity::OpenOperation;
+use crate::health::{Finding, attention};
+use crate::store::operator::activity::OpenOperation;
 
 pub fn sections(sample: &Sample) -> Vec<Section> {
     let vitals = &sample.vitals;
-    let mut sections: Vec<Section> = needs::needs(&vitals.findings).iter().map(problem).collect();
+    let mut sections: Vec<Section> = attention::needs(&vitals.findings)
+        .iter()
+        .map(problem)
+        .collect();
     let notes = vitals
         .circumstances
         .iter()
@@ -23,7 +25,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         ));
     }
 
-    sections.extend(needs::unknown(&vitals.findings).map(|finding| {
+    sections.extend(attention::unknown(&vitals.findings).map(|finding| {
         let text = format!("{}: {}", finding.name, finding.message);
         Section::new(
             Band::Unknown,
@@ -39,7 +41,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
             .map(|one| Section::new(Band::InProgress, operation(one))),
     );
 
-    for postponed in needs::postponed(vitals) {
+    for postponed in attention::postponed(vitals) {
         let about = [
             postponed.text.clone(),
             format!("List them with {}.", postponed.command),
@@ -58,7 +60,7 @@ pub fn sections(sample: &Sample) -> Vec<Section> {
         sections.push(Section::new(Band::OnHold, Row { opens, ..heading }));
     }
 
-    sections.extend(needs::automatic(vitals).map(|text| {
+    sections.extend(attention::automatic(vitals).map(|text| {
         let heading = heading("automatic".to_owned(), text.clone(), [text]);
         Section::new(
             Band::Automatic,
@@ -81,7 +83,7 @@ fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) ->
     }
 }
 
-fn problem(need: &needs::Need<'_>) -> Section {
+fn problem(need: &attention::Need<'_>) -> Section {
     let Finding {
         name,
         state,

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::listing::Listing;
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Row {

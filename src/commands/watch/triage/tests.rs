@@ -13,8 +13,8 @@ use super::board::{Action, Board, Vitals};
 use super::frame;
 use super::listing::{Listing, transient_row};
 use super::row::{Band, Details, Row, Section, Target};
-use crate::cli::Cli;
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
+use crate::cli::args::Cli;
 
 const COUNTED: &str = "--older-than 2000-01-01T00:00:00.000000Z";
 

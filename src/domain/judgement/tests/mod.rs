@@ -1,12 +1,12 @@
 //! Table-driven tests of the rules.
 
-mod printed;
+mod real_errors;
 
 use proptest::prelude::*;
 
 use super::*;
+use crate::base::instant::Instant;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::tools::instant::Instant;
 
 const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 

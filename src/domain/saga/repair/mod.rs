@@ -12,9 +12,9 @@ use uuid::Uuid;
 use super::call::Answer;
 use super::stuck::Test;
 use super::{Definition, Saga, Standing};
+use crate::base::instant::Instant;
 use crate::domain::change::Action;
 use crate::domain::invariant::RepairPolicy;
-use crate::domain::tools::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]

@@ -1,6 +1,6 @@
-use super::super::call::{Call, Callee};
-use super::super::checkout;
 use super::*;
+use crate::domain::saga::call::{Call, Callee};
+use crate::domain::saga::checkout;
 
 fn replies(answers: &[Answer]) -> Vec<ParticipantAnswer> {
     let reply = |(number, answer): (usize, &Answer)| ParticipantAnswer {

@@ -10,8 +10,8 @@ use std::time::Duration;
 use sqlx::Error as SqlxError;
 use sqlx::postgres::PgDatabaseError;
 
-use crate::domain::printed::quote;
 use crate::error::{Error, ExitStatus};
+use crate::invocation::suggest::quote;
 use crate::settings::{ConnectTarget, Host, Origin, Server, Sourced, SslMode, WantedServer};
 
 /// Whether other servers would fail in the same way, because the login or the settings are at

@@ -4,6 +4,8 @@
 //! message and hint.
 
 mod failure;
+#[cfg(test)]
+mod tests;
 
 use std::hash::{BuildHasher, RandomState};
 use std::io;
@@ -254,6 +256,3 @@ async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole>
         .and_then(read)
         .map_err(|error| super::failure::failure("check whether the server is the primary", error))
 }
-
-#[cfg(test)]
-mod tests;

@@ -1,15 +1,24 @@
 //! Everything that one service knows about a message, table by table.
 
+pub mod bodies;
+pub mod journey;
+pub mod other_ids;
 mod other_tables;
+pub mod rerun;
+pub mod search;
+pub mod short_ids;
+pub mod tenants;
 
 use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::bodies::StoredBody;
-use super::{bodies, incarnations, instances, work_rows};
+use self::bodies::StoredBody;
+use super::dead_letters::incarnations;
+use super::health::instances;
+use super::work_rows;
+use crate::base::ids::parse_uuid;
 use crate::domain::incarnation::Incarnation;
-use crate::domain::tools::ids::parse_uuid;
 use crate::domain::trace::{Cursor, MessageTrace, Schedule};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;

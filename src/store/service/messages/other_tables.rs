@@ -5,7 +5,7 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use crate::domain::tools::instant::Instant;
+use crate::base::instant::Instant;
 use crate::domain::trace::{
     Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
@@ -15,11 +15,11 @@ use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    EVENT = [sql!("service/messages/event.sql")];
-    DEDUPLICATION = [sql!("service/messages/deduplication.sql")], needs: ["wh_message_deduplication"];
-    RECEPTORS = [sql!("service/messages/receptors.sql")], needs: ["wh_receptor_processing.event_id"];
-    SCHEDULE_RUNS = [sql!("service/messages/schedule_runs.sql")], needs: ["wh_schedule_runs"];
-    UNSEARCHED = [sql!("service/messages/unsearched.sql")];
+    EVENT = [include_str!("other_tables/event.sql")];
+    DEDUPLICATION = [include_str!("other_tables/deduplication.sql")], needs: ["wh_message_deduplication"];
+    RECEPTORS = [include_str!("other_tables/receptors.sql")], needs: ["wh_receptor_processing.event_id"];
+    SCHEDULE_RUNS = [include_str!("other_tables/schedule_runs.sql")], needs: ["wh_schedule_runs"];
+    UNSEARCHED = [include_str!("other_tables/unsearched.sql")];
 
     // Returns a row if operations.sql has anything to find for a message without dead letters.
     // $1 message
@@ -29,7 +29,7 @@ queries! {
         SELECT true FROM whizbang_operator.operations AS o WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($1)::text
         LIMIT 1"];
 
-    OPERATIONS = [sql!("service/messages/operations.sql")];
+    OPERATIONS = [include_str!("other_tables/operations.sql")];
 }
 
 const DOING: &str = "look for the message";

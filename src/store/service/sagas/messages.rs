@@ -3,16 +3,16 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::streams::{self, Entry};
 use super::library::Tables;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
 use crate::domain::saga::{Messages, Saga};
-use crate::domain::tools::ids::parse_uuid;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+use crate::store::service::streams::{self, Entry};
 
 queries! {
     // The newest events of streams.

@@ -10,14 +10,14 @@ use serde_json::{Value, json};
 use sqlx::FromRow;
 
 use super::configured::{self, ConfiguredQuery, within};
+use crate::base::ids::parse_uuid;
 use crate::domain::saga::call::Answer;
 use crate::domain::saga::library::Progress;
 use crate::domain::saga::row::parse_flag;
 use crate::domain::saga::steps::Step;
 use crate::domain::saga::{Definition, Row, Saga};
-use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::ahead::LEAVE_SAVEPOINT;
+use crate::store::postgres::prefetch::LEAVE_SAVEPOINT;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;

@@ -7,19 +7,19 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::parts::{self, Part};
-use super::super::work_rows::RowKey;
 use super::rows::{self, surrounded};
+use crate::base::instant::Instant;
 use crate::domain::diagnosis::{Circumstances, HeldBack, RowFacts, Streams, Survey, blocks};
-use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, Result};
-use crate::store::postgres::ahead::IN_TIME;
+use crate::invocation::suggest::command;
 use crate::store::postgres::depth::Cut;
+use crate::store::postgres::prefetch::IN_TIME;
 use crate::store::postgres::read::{Decoded, ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::work_rows::RowKey;
 
 queries! {
     // Checks which tables are too large to scan cheaply.
@@ -27,12 +27,12 @@ queries! {
         SELECT pg_relation_size('wh_outbox') > 2000 * current_setting('block_size')::bigint AS outbox,
                pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS inbox"];
 
-    BLOCKED_OUTBOX = [sql!("service/streams/blocked_outbox.sql")];
-    BLOCKED_INBOX = [sql!("service/streams/blocked_inbox.sql")];
-    BLOCKED_PERSPECTIVE = [sql!("service/streams/blocked_perspective.sql")];
-    OUTBOX_FOLLOWERS = [sql!("service/streams/outbox_followers.sql")];
-    INBOX_FOLLOWERS = [sql!("service/streams/inbox_followers.sql")];
-    PERSPECTIVE_FOLLOWERS = [sql!("service/streams/perspective_followers.sql")];
+    BLOCKED_OUTBOX = [include_str!("blocked/blocked_outbox.sql")];
+    BLOCKED_INBOX = [include_str!("blocked/blocked_inbox.sql")];
+    BLOCKED_PERSPECTIVE = [include_str!("blocked/blocked_perspective.sql")];
+    OUTBOX_FOLLOWERS = [include_str!("blocked/outbox_followers.sql")];
+    INBOX_FOLLOWERS = [include_str!("blocked/inbox_followers.sql")];
+    PERSPECTIVE_FOLLOWERS = [include_str!("blocked/perspective_followers.sql")];
 }
 
 #[derive(Clone, Debug, Default)]
@@ -171,10 +171,10 @@ pub async fn blocked(
     let large = large_tables(tx).await?;
     let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
     if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
-        parts::narrow(tx, Part::Scheduled).await;
+        partial_reads::narrow(tx, Part::Scheduled).await;
     }
 
-    let outbox_cut = parts::cut(tx, Part::Scheduled);
+    let outbox_cut = partial_reads::cut(tx, Part::Scheduled);
     let cut = |table: WorkTable| outbox_cut.filter(|_| table == WorkTable::Outbox);
     let tables = WorkTable::ALL.into_iter();
     let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));

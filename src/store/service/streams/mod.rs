@@ -4,9 +4,10 @@
 //! index, and scans run last under their own timeout.
 
 mod blocked;
+pub mod delays;
 mod occurrence;
 mod oldest;
-mod resolve;
+pub mod resolve;
 mod rows;
 mod timeline;
 
@@ -22,26 +23,25 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::health::{self, Checkup, Extent};
+use super::health::{self, Checkup, Extent, instances};
 use super::writes::promotion;
-use super::{hindrances, instances};
+use crate::base::instant::Instant;
 use crate::domain::diagnosis::{
     Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts,
 };
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    KNOWN = [sql!("service/streams/known.sql")];
-    OUTBOX_LANE = [sql!("service/streams/outbox_lane.sql")];
-    OUTBOX_SCHEDULED = [sql!("service/streams/outbox_scheduled.sql")];
-    INBOX_LANE = [sql!("service/streams/inbox_lane.sql")];
-    INBOX_SCHEDULED = [sql!("service/streams/inbox_scheduled.sql")];
-    PERSPECTIVE_LANES = [sql!("service/streams/perspective_lanes.sql")];
+    KNOWN = [include_str!("known.sql")];
+    OUTBOX_LANE = [include_str!("outbox_lane.sql")];
+    OUTBOX_SCHEDULED = [include_str!("outbox_scheduled.sql")];
+    INBOX_LANE = [include_str!("inbox_lane.sql")];
+    INBOX_SCHEDULED = [include_str!("inbox_scheduled.sql")];
+    PERSPECTIVE_LANES = [include_str!("perspective_lanes.sql")];
 
     // Lists the instances, alive or not, that hold an unexpired stream lease.
     STREAM_HOLDERS = ["
@@ -124,7 +124,7 @@ struct FirstBatch {
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
     let ask_instances = |tx: &ReadTx<'_>| {
-        let [idle, map] = hindrances::claims(tx);
+        let [idle, map] = delays::claims(tx);
         [instances::ask(tx), idle, map]
     };
     let first = ask(tx, id)
@@ -159,7 +159,7 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
     }
 
     let mut circumstances = around(tx, read(instances::DOING, &instances)?);
-    hindrances::add_claims(&mut circumstances, &idle, &map)?;
+    delays::add_claims(&mut circumstances, &idle, &map)?;
     let checkup = health::checkup(tx, extent, &circumstances).await?;
     circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
 
@@ -280,11 +280,9 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
         .filter(|holder| around.live(*holder))
         .collect();
     around.starving_rows = read_ids(STARVING, &starving_rows)?;
-    around.unstamped = read(hindrances::DOING, &unstamped)?
-        .pop()
-        .unwrap_or_default();
-    around.partitions = read(hindrances::DOING, &partitions)?;
-    hindrances::add_claims(&mut around, &idle, &map)?;
+    around.unstamped = read(delays::DOING, &unstamped)?.pop().unwrap_or_default();
+    around.partitions = read(delays::DOING, &partitions)?;
+    delays::add_claims(&mut around, &idle, &map)?;
     Ok(around)
 }
 
@@ -303,13 +301,13 @@ pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstanc
 
 /// The queries behind [`circumstances`], for batching.
 pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
-    let [idle, map] = hindrances::claims(tx);
+    let [idle, map] = delays::claims(tx);
     [
         instances::ask(tx),
         holders(tx),
         starving_rows(tx),
-        hindrances::unstamped(tx),
-        hindrances::partitions(tx),
+        delays::unstamped(tx),
+        delays::partitions(tx),
         idle,
         map,
     ]

@@ -4,16 +4,16 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::within_limit;
+use crate::base::instant::Instant;
 use crate::domain::diagnosis::{LaneFacts, Occurrence, RowFacts};
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    OCCURRENCE = [sql!("service/streams/occurrence.sql")], needs: ["wh_schedules", "wh_schedule_runs"];
-    LATER_OCCURRENCES = [sql!("service/streams/later_occurrences.sql")];
+    OCCURRENCE = [include_str!("occurrence/occurrence.sql")], needs: ["wh_schedules", "wh_schedule_runs"];
+    LATER_OCCURRENCES = [include_str!("occurrence/later_occurrences.sql")];
 }
 
 /// Finds the earliest parked at-most-once occurrence in the outbox.

@@ -3,16 +3,16 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    OLDEST_OUTBOX = [sql!("service/streams/oldest_outbox.sql")];
-    OLDEST_INBOX = [sql!("service/streams/oldest_inbox.sql")];
-    OLDEST_PERSPECTIVE = [sql!("service/streams/oldest_perspective.sql")];
+    OLDEST_OUTBOX = [include_str!("oldest/oldest_outbox.sql")];
+    OLDEST_INBOX = [include_str!("oldest/oldest_inbox.sql")];
+    OLDEST_PERSPECTIVE = [include_str!("oldest/oldest_perspective.sql")];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]

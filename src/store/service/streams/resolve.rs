@@ -8,8 +8,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    RESOLVE = [sql!("service/streams/resolve.sql")];
-    BY_SOURCE = [sql!("service/streams/by_source.sql")], needs: ["wh_dead_letters"];
+    RESOLVE = [include_str!("resolve/resolve.sql")];
+    BY_SOURCE = [include_str!("resolve/by_source.sql")], needs: ["wh_dead_letters"];
 }
 
 #[derive(Clone, Debug, Default, FromRow)]

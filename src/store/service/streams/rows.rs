@@ -6,19 +6,19 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::super::work_rows::RowKey;
-use super::super::{hindrances, parks};
+use super::delays;
 use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, read_ids, read_keyed};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::work_rows::{RowKey, parks};
 
 queries! {
-    ROWS_OUTBOX = [sql!("service/streams/rows_outbox.sql")];
-    ROWS_INBOX = [sql!("service/streams/rows_inbox.sql")];
-    ROWS_PERSPECTIVE = [sql!("service/streams/rows_perspective.sql")];
+    ROWS_OUTBOX = [include_str!("rows/rows_outbox.sql")];
+    ROWS_INBOX = [include_str!("rows/rows_inbox.sql")];
+    ROWS_PERSPECTIVE = [include_str!("rows/rows_perspective.sql")];
 
     // Which of these ids are in more than one work table: a command about such a row has to name
     // its table. $1 ids
@@ -30,9 +30,9 @@ queries! {
             + (EXISTS (SELECT FROM perspective_rows AS p WHERE p.event_work_id = asked.id))::int > 1"];
 
     ROWS_OF_ANY_TABLE = [
-        "(", sql!("service/streams/rows_outbox.sql"),
-        ") UNION ALL (", sql!("service/streams/rows_inbox.sql"),
-        ") UNION ALL (", sql!("service/streams/rows_perspective.sql"), ")"
+        "(", include_str!("rows/rows_outbox.sql"),
+        ") UNION ALL (", include_str!("rows/rows_inbox.sql"),
+        ") UNION ALL (", include_str!("rows/rows_perspective.sql"), ")"
     ];
 }
 
@@ -70,7 +70,7 @@ pub async fn surrounded(
         }
     }
 
-    hindrances::add(&mut rows, &held, &owners)?;
+    delays::add(&mut rows, &held, &owners)?;
     let scheduled = rows.iter_mut().filter_map(|(_, row)| match row {
         Decoded::Read(facts) if facts.row.scheduled_for.is_some() => Some(facts),
         _ => None,
@@ -108,8 +108,8 @@ pub(super) fn ask_surrounded(
         statement(sql).bind(ids),
         several,
         changed,
-        hindrances::held(tx, ids),
-        hindrances::owners(tx, ids),
+        delays::held(tx, ids),
+        delays::owners(tx, ids),
     ]
 }
 

@@ -5,31 +5,31 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::dead_letters::{self, Ids};
-use super::super::filters::{self, FilterContext};
-use super::super::judged::Admitted;
-use super::super::work_rows::RowKey;
 use super::rows::surrounded;
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::RowFacts;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
-use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{Decoded, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::dead_letters::{self, Ids};
+use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::filters::{self, FilterContext};
 use crate::store::service::fragments::PASSING;
-use crate::store::service::parts::{self, Part};
+use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::work_rows::RowKey;
 
 queries! {
-    TIMELINE_INBOX = [sql!("service/streams/timeline_inbox.sql")];
-    TIMELINE_OUTBOX = [sql!("service/streams/timeline_outbox.sql")];
-    TIMELINE_PERSPECTIVE = [sql!("service/streams/timeline_perspective.sql")];
-    TIMELINE_DEAD_LETTERS = [sql!("service/streams/timeline_dead_letters.sql")], needs: ["wh_dead_letters"];
-    MATCHING_MESSAGES = [sql!("service/streams/matching_messages.sql")];
-    MATCHING_EVENTS = [sql!("service/streams/matching_events.sql")];
+    TIMELINE_INBOX = [include_str!("timeline/timeline_inbox.sql")];
+    TIMELINE_OUTBOX = [include_str!("timeline/timeline_outbox.sql")];
+    TIMELINE_PERSPECTIVE = [include_str!("timeline/timeline_perspective.sql")];
+    TIMELINE_DEAD_LETTERS = [include_str!("timeline/timeline_dead_letters.sql")], needs: ["wh_dead_letters"];
+    MATCHING_MESSAGES = [include_str!("timeline/matching_messages.sql")];
+    MATCHING_EVENTS = [include_str!("timeline/matching_events.sql")];
 
     // The messages of dead letters, with their streams.
     // $20 limit
@@ -147,9 +147,9 @@ pub async fn timeline(
 
     let inbox = TIMELINE_INBOX;
     let only_indexed =
-        tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
+        tx.capabilities().outbox_stream_index() && partial_reads::bound(tx, Part::Outbox).is_some();
     if only_indexed {
-        parts::leave_out(
+        partial_reads::leave_out(
             tx,
             "outbox messages that are published or waiting to be grouped",
         );

@@ -12,27 +12,27 @@ use uuid::Uuid;
 
 use super::rows;
 use super::undo::DECIDED;
+use crate::base::instant::Instant;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::printed::command;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    HOLD = [sql!("service/writes/dispositions/hold.sql")], needs: ["wh_dead_letters"];
-    GIVE_UP = [sql!("service/writes/dispositions/give_up.sql")], needs: ["wh_dead_letters"];
-    SCHEDULE = [sql!("service/writes/dispositions/schedule.sql")], needs: ["wh_dead_letters"];
-    DISPOSITIONS_DECIDED = [sql!("service/writes/dispositions/decided.sql"), rows::UPDATE],
+    HOLD = [include_str!("dispositions/hold.sql")], needs: ["wh_dead_letters"];
+    GIVE_UP = [include_str!("dispositions/give_up.sql")], needs: ["wh_dead_letters"];
+    SCHEDULE = [include_str!("dispositions/schedule.sql")], needs: ["wh_dead_letters"];
+    DISPOSITIONS_DECIDED = [include_str!("dispositions/decided.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
-    NOTED = [sql!("service/writes/dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
-    SWEEPABLE = [sql!("service/writes/dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
-    SWEPT = [sql!("service/writes/dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
-    STATE = [sql!("service/writes/dead_letters/state.sql")], needs: ["wh_dead_letters"];
-    DUE_BEFORE_HOLD = [sql!("service/writes/dispositions/due_before_hold.sql")], needs: ["wh_dead_letters"];
+    NOTED = [include_str!("dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    SWEEPABLE = [include_str!("dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
+    SWEPT = [include_str!("dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    STATE = [include_str!("dispositions/state.sql")], needs: ["wh_dead_letters"];
+    DUE_BEFORE_HOLD = [include_str!("dispositions/due_before_hold.sql")], needs: ["wh_dead_letters"];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

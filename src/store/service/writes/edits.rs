@@ -14,8 +14,8 @@ use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::bodies::StoredBody;
 use crate::store::service::fragments::TO_REPLAY;
+use crate::store::service::messages::bodies::StoredBody;
 
 queries! {
     // The pretty-printed body of a dead letter, with its numbers exactly as stored.
@@ -26,7 +26,7 @@ queries! {
         WHERE d.dead_letter_id = $1"],
         needs: ["wh_dead_letters"];
 
-    DRAFT = [sql!("service/writes/edit/draft.sql"), rows::INSERT], tables: ["wh_dead_letters"];
+    DRAFT = [include_str!("edits/draft.sql"), rows::INSERT], tables: ["wh_dead_letters"];
 
     // The column values that replaying a dead letter would use.
     COLUMNS = [TO_REPLAY, "SELECT r.known AS columns FROM replayed AS r"],

@@ -8,16 +8,15 @@ use uuid::Uuid;
 use super::dispositions::{self, Entry};
 use super::progress::Progress;
 use super::rows::{self, Columns};
-use super::{compared, linked};
+use super::{linked, result_check};
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::dead_letter_copies::Arrival;
-use crate::store::service::dead_letter_copies::IMPORT_LOOK;
+use crate::store::service::dead_letters::copies::{Arrival, IMPORT_LOOK};
 
 queries! {
-    IMPORTED = [sql!("service/writes/dead_letters/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
+    IMPORTED = [include_str!("imports/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
 }
 
 /// Inserts exported dead letters, and returns what a later undo needs to know about each new one.
@@ -79,7 +78,7 @@ pub async fn import(
     });
 
     if let Some(one) = other {
-        return Err(compared::deviation(&format!(
+        return Err(result_check::deviation(&format!(
             "dead letter {} differs from its export",
             one.dead_letter_id
         )));

@@ -17,8 +17,8 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
 
 queries! {
-    LINKED = [sql!("service/writes/dead_letters/linked.sql")], needs: ["wh_dead_letters"];
-    RELINKED = [sql!("service/writes/dead_letters/relinked.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    LINKED = [include_str!("linked/linked.sql")], needs: ["wh_dead_letters"];
+    RELINKED = [include_str!("linked/relinked.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
 }
 
 #[derive(FromRow)]

@@ -2,7 +2,6 @@
 //! take ids and values, and make no decisions.
 
 pub mod campaigns;
-pub mod compared;
 pub mod dispositions;
 pub mod edits;
 pub mod imports;
@@ -13,8 +12,10 @@ pub mod purges;
 pub mod recovery;
 pub mod replay;
 pub mod reservations;
+pub mod result_check;
 pub(in crate::store) mod rows;
 pub mod schedules;
 pub mod table_writes;
 pub(super) mod trial;
 pub mod undo;
+pub mod wakeups;

@@ -35,7 +35,7 @@ queries! {
         FROM unnest($1::uuid[]) AS event (id)"],
         needs: ["wh_collective_apply_progress"];
 
-    WRITE = [sql!("service/writes/progress/write.sql")], needs: ["wh_collective_apply_progress"];
+    WRITE = [include_str!("progress/write.sql")], needs: ["wh_collective_apply_progress"];
 }
 
 /// The field of an item's `after` that holds the saved rows.

@@ -6,15 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::compared;
-use super::rows;
+use super::{result_check, rows};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::fragments::PROMOTED;
-use crate::store::service::instances;
+use crate::store::service::health::instances;
 
 queries! {
     // Like GENERATION for a shared table (era B), using only dead letters moved by this service's
@@ -74,10 +73,10 @@ queries! {
         SELECT d.dead_letter_id AS id FROM promoted AS d WHERE d.error_text IS DISTINCT FROM d.before ->> 'error'"],
         needs: ["wh_dead_letters"];
 
-    CORRECTED_TEXTS = [PROMOTED, sql!("service/writes/promote/corrected_texts.sql"), rows::UPDATE],
+    CORRECTED_TEXTS = [PROMOTED, include_str!("promotion/corrected_texts.sql"), rows::UPDATE],
         needs: ["function compute_dead_letter_fingerprint"],
         tables: ["wh_dead_letters"];
-    CAME_OUT = [PROMOTED, sql!("service/writes/promote/came_out.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT = [PROMOTED, include_str!("promotion/came_out.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The rows to move from one table, as parallel lists.
@@ -263,5 +262,5 @@ pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
-    compared::expect_no_deviations(tx, [look]).await
+    result_check::expect_no_deviations(tx, [look]).await
 }

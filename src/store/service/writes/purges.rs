@@ -9,15 +9,15 @@ use uuid::Uuid;
 
 use super::progress::Progress;
 use super::rows::{self, Columns};
-use super::{compared, linked};
+use super::{linked, result_check};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::columns;
+use crate::store::service::schema::columns;
 
 queries! {
-    PURGEABLE = [sql!("service/writes/dead_letters/purgeable.sql")], needs: ["wh_dead_letters"];
+    PURGEABLE = [include_str!("purges/purgeable.sql")], needs: ["wh_dead_letters"];
 
     // Deletes all dead letters of these streams, and counts them by stream.
     // $1 streams
@@ -33,7 +33,7 @@ queries! {
         SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
         needs: ["wh_dead_letters"];
 
-    PURGED = [sql!("service/writes/dead_letters/purged.sql")], needs: ["wh_dead_letters"];
+    PURGED = [include_str!("purges/purged.sql")], needs: ["wh_dead_letters"];
 }
 
 /// A dead letter as recorded by a purge.
@@ -123,7 +123,7 @@ pub async fn restore(
         .iter()
         .filter(|purged| restored.contains(&purged.dead_letter_id));
     let as_it_was = came.map(|purged| (purged.ordinal, json!({}))).collect();
-    compared::check_dead_letters(tx, purge, as_it_was).await?;
+    result_check::check_dead_letters(tx, purge, as_it_was).await?;
     Ok(restored)
 }
 

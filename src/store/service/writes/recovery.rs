@@ -11,16 +11,15 @@ use serde_json::json;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::compared;
 use super::dispositions::{self, LetterState};
 use super::replay::{self, Replayed, about};
-use super::rows;
 use super::undo::handed_over_columns;
+use super::{result_check, rows};
 use crate::domain::partitions;
-use crate::domain::printed::command;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
 use crate::store::postgres::query::NOTHING;
@@ -29,14 +28,14 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::fragments::TO_REPLAY;
 
 queries! {
-    PARTITIONS = [sql!("service/writes/replay/partitions.sql")],
+    PARTITIONS = [include_str!("recovery/partitions.sql")],
         needs: ["wh_perspective_events.partition_number", "function compute_partition"];
-    COMPLETED = [TO_REPLAY, sql!("service/writes/replay/completed.sql"), rows::UPDATE],
+    COMPLETED = [TO_REPLAY, include_str!("recovery/completed.sql"), rows::UPDATE],
         needs: ["function compute_partition", "function wh_recover_dead_letter"],
         tables: ["wh_dead_letters"];
-    MAKE_PENDING = [sql!("service/writes/replay/make_pending.sql")],
+    MAKE_PENDING = [include_str!("recovery/make_pending.sql")],
         needs: ["wh_dead_letters", "function schedule_next_dead_letter_attempt"];
-    STORE_INBOX = [TO_REPLAY, sql!("service/writes/replay/store_inbox.sql")],
+    STORE_INBOX = [TO_REPLAY, include_str!("recovery/store_inbox.sql")],
         needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id", "function store_inbox_messages"];
 
     // Calls the service's recovery for each dead letter. It accepts only pending ones (see
@@ -45,13 +44,13 @@ queries! {
         SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered FROM unnest($1::uuid[]) AS item (id)"],
         needs: ["function wh_recover_dead_letter"];
 
-    POSITION_TAKEN = [sql!("service/writes/replay/position_taken.sql")],
+    POSITION_TAKEN = [include_str!("recovery/position_taken.sql")],
         needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position", "wh_dead_letters"];
-    CAME_OUT_LINKED_OUTBOX = [sql!("service/writes/replay/came_out_linked_outbox.sql")],
+    CAME_OUT_LINKED_OUTBOX = [include_str!("recovery/came_out_linked_outbox.sql")],
         needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_dead_letters"];
-    CAME_OUT_LINKED_INBOX = [TO_REPLAY, sql!("service/writes/replay/came_out_linked_inbox.sql")],
+    CAME_OUT_LINKED_INBOX = [TO_REPLAY, include_str!("recovery/came_out_linked_inbox.sql")],
         needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id"];
-    CAME_OUT_LINKED_PERSPECTIVE = [sql!("service/writes/replay/came_out_linked_perspective.sql")],
+    CAME_OUT_LINKED_PERSPECTIVE = [include_str!("recovery/came_out_linked_perspective.sql")],
         needs: ["wh_perspective_events.recovered_from_dead_letter_id", "wh_dead_letters"];
 
     // Images of dead letters without their envelope and metadata. Used for those that a replay
@@ -170,7 +169,7 @@ pub async fn recover(
         WorkTable::Perspective => statement(CAME_OUT_LINKED_PERSPECTIVE).bind(letters),
     };
 
-    compared::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked])
+    result_check::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked])
         .await
 }
 
@@ -211,7 +210,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)])
     if left.values().filter(due).count() == letters.len() {
         Ok(())
     } else {
-        Err(compared::deviation(
+        Err(result_check::deviation(
             "a dead letter handed to the service for recovery is not due",
         ))
     }

@@ -8,13 +8,13 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::compared;
 use super::dispositions::{self, LetterState};
+use super::result_check;
 use super::rows::{self, Columns};
 use super::undo::{DECIDED, REPLAYED};
+use crate::base::instant::Instant;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
@@ -23,13 +23,13 @@ use crate::store::service::fragments::{ASKED, TO_REPLAY};
 use crate::store::service::writes::recovery::SUPERSEDED;
 
 queries! {
-    LOCK_STREAMS = [sql!("service/writes/replay/lock_streams.sql")];
-    LOCK = [ASKED, sql!("service/writes/replay/lock.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_OUTBOX = [sql!("service/writes/replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_INBOX = [sql!("service/writes/replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
-    CAME_OUT_PERSPECTIVE = [sql!("service/writes/replay/came_out_perspective.sql")],
+    LOCK_STREAMS = [include_str!("replay/lock_streams.sql")];
+    LOCK = [ASKED, include_str!("replay/lock.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_OUTBOX = [include_str!("replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_INBOX = [include_str!("replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_PERSPECTIVE = [include_str!("replay/came_out_perspective.sql")],
         needs: ["wh_dead_letters"];
-    SETTLED = [sql!("service/writes/replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    SETTLED = [include_str!("replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
 
     // Gives up the dead letters that a replay supersedes.
     // $1 dead letters
@@ -37,7 +37,7 @@ queries! {
         SELECT mark_dead_letter_permanently_failed(given_up.id) FROM unnest($1::uuid[]) AS given_up (id)"],
         needs: ["wh_dead_letters", "function mark_dead_letter_permanently_failed"];
 
-    NOTED_SUPERSEDED = [sql!("service/writes/replay/noted_superseded.sql"), rows::UPDATE],
+    NOTED_SUPERSEDED = [include_str!("replay/noted_superseded.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
 
     // Whether the service's own recovery counts a redelivery (since migration 125, facts §3.1).
@@ -55,9 +55,9 @@ queries! {
         WHERE m.message_id = ANY ($1)"],
         needs: ["wh_message_deduplication.observation_count"];
 
-    REQUEUED = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT],
+    REQUEUED = [TO_REPLAY, include_str!("replay/rows.sql"), rows::INSERT],
         needs: ["wh_dead_letters"], tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
-    REQUEUED_SPLIT = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT_SPLIT],
+    REQUEUED_SPLIT = [TO_REPLAY, include_str!("replay/rows.sql"), rows::INSERT_SPLIT],
         needs: ["wh_dead_letters", "wh_inbox_state"], tables: ["wh_inbox"];
 }
 
@@ -135,7 +135,7 @@ pub async fn put_back(
         return Err(Error::bug("an unexpected message was requeued"));
     }
 
-    compared::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
+    result_check::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
     Ok(inserted)
 }
 
@@ -206,7 +206,7 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
     };
 
     if left.values().filter(recovered).count() != dead_letters.len() {
-        return Err(compared::deviation(
+        return Err(result_check::deviation(
             "a message was requeued, but its dead letter is not marked as recovered",
         ));
     }

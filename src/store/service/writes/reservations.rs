@@ -5,8 +5,8 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::compared::deviation;
 use super::dispositions::Entry;
+use super::result_check::deviation;
 use super::rows;
 use super::undo::DECIDED;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -16,10 +16,10 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
 
 queries! {
-    TO_RESERVE = [sql!("service/writes/bulk/to_reserve.sql")];
-    RESERVE = [sql!("service/writes/bulk/reserve.sql")], needs: ["wh_dead_letters"];
-    UNRESERVE = [sql!("service/writes/bulk/unreserve.sql")];
-    GIVEN_BACK = [sql!("service/writes/dispositions/given_back.sql"), rows::UPDATE],
+    TO_RESERVE = [include_str!("reservations/to_reserve.sql")];
+    RESERVE = [include_str!("reservations/reserve.sql")], needs: ["wh_dead_letters"];
+    UNRESERVE = [include_str!("reservations/unreserve.sql")];
+    GIVEN_BACK = [include_str!("reservations/given_back.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
 }
 

@@ -11,11 +11,11 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::capabilities::Capabilities;
-use crate::store::service::columns::is_known;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::schema::columns::is_known;
 
 queries! {
-    LOCK_INBOX = [sql!("service/writes/rows/lock_inbox.sql")], needs: ["wh_inbox_state"],
+    LOCK_INBOX = [include_str!("rows/lock_inbox.sql")], needs: ["wh_inbox_state"],
         tables: ["wh_inbox"];
 
     // Locks rows in the common lock order.
@@ -41,13 +41,13 @@ queries! {
 }
 
 /// Follows a part that defines `given`: the keys and new values of rows.
-pub(super) const UPDATE: &str = sql!("service/writes/rows/give.sql");
-pub(super) const INSERT: &str = sql!("service/writes/rows/put_in.sql");
+pub(super) const UPDATE: &str = include_str!("rows/give.sql");
+pub(super) const INSERT: &str = include_str!("rows/put_in.sql");
 /// Takes the place of [`INSERT`] where [`is_split`].
-pub(super) const INSERT_SPLIT: &str = sql!("service/writes/rows/put_in_inbox.sql");
+pub(super) const INSERT_SPLIT: &str = include_str!("rows/put_in_inbox.sql");
 
-const NAMED: &str = sql!("service/writes/rows/named.sql");
-const RECORDED: &str = sql!("service/writes/rows/recorded.sql");
+const NAMED: &str = include_str!("rows/named.sql");
+const RECORDED: &str = include_str!("rows/recorded.sql");
 
 /// An update from explicit keys and values.
 pub(super) fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {

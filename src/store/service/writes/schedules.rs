@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rows::{self, Columns};
+use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
-    STATES = [sql!("service/writes/work_rows/states.sql"), rows::INSERT],
+    STATES = [include_str!("schedules/states.sql"), rows::INSERT],
         needs: ["function compute_partition"],
         tables: ["wh_inbox_state"];
 }

@@ -10,7 +10,7 @@ use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::statement;
 
 queries! {
-    TABLE_WRITES = [sql!("service/writes/table_writes.sql")];
+    TABLE_WRITES = [include_str!("table_writes/table_writes.sql")];
 }
 
 /// The tables that our changes are known to write. An undo restores them, or warns about what it

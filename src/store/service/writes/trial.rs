@@ -7,8 +7,8 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::rows::INSERT_NAMED;
-use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Access, Store};

@@ -7,28 +7,29 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::compared::{self, AssignedValues};
 use super::progress::{self, Progress};
+use super::result_check::{self, AssignedValues};
 use super::rows::{self, Columns};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
+use crate::base::instant::Instant;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::{columns, dead_letters};
+use crate::store::service::dead_letters;
+use crate::store::service::schema::columns;
 
 queries! {
-    TOUCHED = [sql!("service/writes/undo/touched.sql")];
-    OTHERS = [sql!("service/writes/undo/others.sql")];
-    FLAG_REWINDS = [sql!("service/writes/undo/flag_rewinds.sql")];
-    NO_LONGER_SUPERSEDED = [sql!("service/writes/undo/no_longer_superseded.sql"), rows::UPDATE],
+    TOUCHED = [include_str!("undo/touched.sql")];
+    OTHERS = [include_str!("undo/others.sql")];
+    FLAG_REWINDS = [include_str!("undo/flag_rewinds.sql")];
+    NO_LONGER_SUPERSEDED = [include_str!("undo/no_longer_superseded.sql"), rows::UPDATE],
         tables: ["wh_dead_letters"];
-    UNOBSERVED = [sql!("service/writes/undo/unobserved.sql"), rows::UPDATE],
+    UNOBSERVED = [include_str!("undo/unobserved.sql"), rows::UPDATE],
         needs: ["wh_message_deduplication.observation_count"],
         tables: ["wh_message_deduplication"];
 }
@@ -145,7 +146,7 @@ pub async fn restore_rows(
         columns: columns.clone(),
     };
     let given = items.iter().map(given).collect();
-    let mut restored = compared::change_rows(tx, table, operation, given, restore).await?;
+    let mut restored = result_check::change_rows(tx, table, operation, given, restore).await?;
 
     if !stateless.is_empty() {
         let keys = stateless.into_values().collect();
@@ -237,7 +238,7 @@ pub async fn put_back(
         message_id,
         columns: given(at),
     });
-    compared::check_rows(tx, table, operation, items.collect()).await?;
+    result_check::check_rows(tx, table, operation, items.collect()).await?;
 
     if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
         let flag = statement(FLAG_REWINDS)
@@ -441,7 +442,7 @@ async fn restore_letters(
         .iter()
         .map(|&ordinal| (ordinal, json!({})))
         .collect();
-    compared::check_dead_letters(tx, operation, as_before).await?;
+    result_check::check_dead_letters(tx, operation, as_before).await?;
     Ok(restored)
 }
 

@@ -1,0 +1,14 @@
+//! General tools that know nothing about messages: time, text, ids, JSON and amounts.
+
+pub mod amount;
+pub mod cursor;
+pub mod duration;
+pub mod glob;
+pub mod ids;
+pub mod instant;
+pub mod json_diff;
+pub mod json_path;
+pub mod text;
+pub mod time_bound;
+pub mod time_input;
+pub mod time_window;

@@ -1,0 +1,76 @@
+//! Messages about changes that need approval. Such a change is stored as a plan and stops.
+
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::change::{ItemResult, Outcome};
+use crate::error::{Error, ExitStatus};
+use crate::invocation::suggest::command;
+use crate::store::operator::bulk::Operation;
+
+pub const NEEDED: &str = "approval from another database role";
+pub const EMERGENCY: &str = "in an emergency, `--break-glass` skips the approval; this is \
+                                    recorded permanently in the audit log";
+
+/// The error for an operation that waits for approval, with the next steps.
+pub fn missing(operation: Uuid, action: &str) -> Error {
+    Error::new(
+        ExitStatus::Declined,
+        format!("{action} is waiting for approval; nothing was changed"),
+    )
+    .hint(format!(
+        "ask someone with a different database role to approve it: {}",
+        command!("operation approve {operation}")
+    ))
+    .hint(format!(
+        "then apply it within a day: {}",
+        command!("operation apply {operation}")
+    ))
+    .hint(EMERGENCY)
+}
+
+/// The outcome of an item whose plan waits for approval.
+pub fn waiting(id: &Uuid) -> Outcome {
+    let outcome = Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval");
+    Outcome {
+        code: Some("awaiting-approval".to_owned()),
+        ..outcome
+    }
+}
+
+/// Describes the approval status of an operation, or returns `None` if it needs no approval.
+pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
+    if let Some(broken) = operation.glass_broken_at {
+        return Some(format!("the approval was skipped {}", broken.ago(now)));
+    }
+    let (Some(decision), Some(at)) = (&operation.decision, operation.decided_at) else {
+        return operation.awaits.then(|| "waiting for approval".to_owned());
+    };
+
+    let by = operation.decided_by.as_deref().unwrap_or("somebody");
+    let why = operation.decided_why.as_deref().unwrap_or_default();
+    let over = if operation.awaits {
+        "; this decision is no longer valid"
+    } else {
+        ""
+    };
+
+    Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
+}
+
+/// The error for a change that needs approval but cannot be stored as a plan.
+pub fn cannot_wait(action: &str) -> Error {
+    Error::new(
+        ExitStatus::Declined,
+        format!(
+            "{action} needs approval, but can't be saved as a plan for an approver to review; \
+             nothing was changed"
+        ),
+    )
+    .hint(format!(
+        "run {} to see which rule requires approval; the owner of the `whizbang_operator` schema \
+         can change it",
+        command!("policy show")
+    ))
+    .hint(EMERGENCY)
+}

@@ -1,0 +1,165 @@
+//! What a change needs before it may run, and the closing lines of a dry run, which say so.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::domain::change::{Action, Planned};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::output::terminal::Console;
+
+pub const DRY: &str = "Dry run: nothing was changed";
+/// An unattended change of more items than this must say how many it expects.
+const MAX_UNATTENDED_ITEMS: u64 = 100;
+
+/// The flags that approve an unattended change of `count` items. `count_is_optional` means that no
+/// `--expect` has to be added.
+pub fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
+    if console.interactive() {
+        return Vec::new();
+    }
+    let expect =
+        (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
+    ["--yes".to_owned()].into_iter().chain(expect).collect()
+}
+
+/// Whether the input already fixes the number of items: one operation, one file, or findings that
+/// somebody reviewed.
+pub fn has_implied_count(action: Action) -> bool {
+    matches!(
+        action,
+        Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit
+    )
+}
+
+/// Refuses a number of items that contradicts `--expect` or `--max-items`.
+///
+/// A large change needs one of these flags, unless `count_is_optional` is set.
+pub fn check_count(
+    count: u64,
+    expected: Option<u64>,
+    max_items: Option<u64>,
+    count_is_optional: bool,
+) -> Result<()> {
+    let conflict = |message: String| {
+        Err(Error::new(ExitStatus::Conflict, message)
+            .hint("preview the selection with `--dry-run`"))
+    };
+
+    match (expected, max_items) {
+        (Some(expected), _) if expected != count => conflict(format!(
+            "{count} matched, but --expect is {expected}; nothing was changed"
+        )),
+        (_, Some(most)) if count > most => conflict(format!(
+            "{count} matched, but --max-items is {most}; nothing was changed"
+        )),
+        (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => {
+            Err(Error::usage(format!(
+                "{count} items match; unattended changes to more than {MAX_UNATTENDED_ITEMS} items \
+                 need an expected count"
+            ))
+            .hint(format!(
+                "use `--expect N` or `--max-items N`, or save a plan with `--plan-only` and run {}",
+                command!("operation apply OPERATION_ID")
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a number of items that differs from `--expect`.
+pub fn check_expected(count: u64, expected: Option<u64>) -> Result<()> {
+    check_count(count, expected, None, true)
+}
+
+/// Warns about flags that were given in vain. `when` completes "has no effect ..".
+pub fn warn_of_unused<'f>(
+    console: &mut Console,
+    flags: impl IntoIterator<Item = &'f str>,
+    when: &str,
+) {
+    for flag in flags {
+        console.warn(&format!("{flag} has no effect {when}"));
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Requirements {
+    /// How many items would, or might, be changed.
+    pub ready: u64,
+    /// How many more items each set of override flags would allow. Items that no flag helps are not
+    /// counted.
+    pub more: BTreeMap<String, u64>,
+}
+
+impl Requirements {
+    pub fn add<F>(&mut self, item: &Planned<F>, overrides: &[&'static str]) {
+        if item.ready(overrides) {
+            self.ready += 1;
+        } else if item.facts.is_some() {
+            let flags: Option<BTreeSet<&str>> = item
+                .standing(overrides)
+                .map(|objection| objection.flag)
+                .collect();
+
+            if let Some(flags) = flags.filter(|flags| !flags.is_empty()) {
+                *self
+                    .more
+                    .entry(Vec::from_iter(flags).join(" "))
+                    .or_default() += 1;
+            }
+        }
+    }
+
+    /// Prints what the real run would need. `approval` lists the flags that approve it, and `also`
+    /// what it needs besides flags.
+    pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
+        // If nothing would change without one particular set of flags, that set is a requirement.
+        let alone = match (self.ready, self.more.len()) {
+            (0, 1) => self.more.first_key_value().map(|(flags, _)| flags.clone()),
+            _ => None,
+        };
+
+        // A preview for people names the flags beside the reasons for skipping.
+        let is_named = self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
+        if alone.is_none() && !is_named {
+            self.print_override_flags(console);
+        }
+
+        if self.ready == 0 && self.more.is_empty() {
+            console.note(&format!("{DRY}; the real run would also change nothing"));
+            return;
+        }
+
+        let one_of_them =
+            (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
+        let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
+        let needs = [flags.as_str()]
+            .into_iter()
+            .chain(one_of_them.as_deref())
+            .chain(also.iter().copied());
+        let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
+
+        console.note(&match needs.as_slice() {
+            [] => DRY.to_owned(),
+            needs => format!("{DRY}; the real run would need: {}", needs.join(", ")),
+        });
+    }
+
+    /// Prints which flags would allow more items.
+    pub fn print_override_flags(&self, console: &mut Console) {
+        let more = if self.ready > 0 { " more" } else { "" };
+        let flags: BTreeSet<&str> = self
+            .more
+            .keys()
+            .flat_map(|flags| flags.split(' '))
+            .collect();
+        let count: u64 = self.more.values().sum();
+
+        if count > 0 {
+            console.note(&format!(
+                "{count}{more} would be changed with {}",
+                Vec::from_iter(flags).join(" ")
+            ));
+        }
+    }
+}

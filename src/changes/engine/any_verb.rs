@@ -1,0 +1,129 @@
+//! A verb without its type, so that the engine is compiled once rather than once for each verb.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::LocalBoxFuture;
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::items;
+use super::precedence::LapsedObjections;
+use crate::changes::{OnLocked, Subject, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::operator::bulk::Claim;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::{AuditedTx, ReadTx};
+
+/// What the operator allows and expects of a batch of items.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Terms<'a> {
+    /// The override flags.
+    pub overrides: &'a [&'static str],
+    /// How many of the ids have to name a row.
+    pub expected: Option<u64>,
+    /// The items that the operator saw as refused before agreeing to the others.
+    pub left_out: &'a [Outcome],
+}
+
+/// A plan that is only shown. It lacks the facts that applying it would need.
+pub struct Forecast {
+    pub items: Vec<Planned<()>>,
+    pub subjects: BTreeMap<Uuid, Subject>,
+}
+
+/// What the engine needs of a [`Verb`]. Every verb implements it.
+pub trait AnyVerb {
+    fn action(&self) -> Action;
+    fn begin(&self, table: Option<WorkTable>);
+    fn overrides(&self) -> Vec<&'static str>;
+    fn parameters(&self) -> Value;
+    fn chunk(&self, capabilities: &Capabilities) -> u32;
+    fn is_shared(&self) -> bool;
+
+    /// Plans without locks. `earlier` has the dead letters that earlier batches of the same preview
+    /// would change, and `describe` also fetches the subjects.
+    fn forecast<'a>(
+        &'a self,
+        tx: &'a mut ReadTx<'_>,
+        ids: &'a [Uuid],
+        terms: Terms<'a>,
+        earlier: &'a BTreeSet<Uuid>,
+        describe: bool,
+    ) -> LocalBoxFuture<'a, Result<Forecast>>;
+
+    /// Locks, plans and applies.
+    fn change<'a>(
+        &'a self,
+        tx: &'a mut AuditedTx<'_>,
+        claim: &'a Claim,
+        terms: Terms<'a>,
+        on_locked: OnLocked,
+    ) -> LocalBoxFuture<'a, Result<Vec<Outcome>>>;
+}
+
+impl<V: Verb> AnyVerb for V {
+    fn action(&self) -> Action {
+        Verb::action(self)
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        Verb::begin(self, table);
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Verb::overrides(self)
+    }
+
+    fn parameters(&self) -> Value {
+        Verb::parameters(self)
+    }
+
+    fn chunk(&self, capabilities: &Capabilities) -> u32 {
+        Verb::chunk(self, capabilities)
+    }
+
+    fn is_shared(&self) -> bool {
+        Verb::is_shared(self)
+    }
+
+    fn forecast<'a>(
+        &'a self,
+        tx: &'a mut ReadTx<'_>,
+        ids: &'a [Uuid],
+        terms: Terms<'a>,
+        earlier: &'a BTreeSet<Uuid>,
+        describe: bool,
+    ) -> LocalBoxFuture<'a, Result<Forecast>> {
+        Box::pin(async move {
+            let mut planned = self.plan(tx, ids).await?;
+            let subjects = if describe {
+                self.subjects(tx, &planned).await?
+            } else {
+                BTreeMap::new()
+            };
+            LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
+            items::object_to_count(&mut planned, terms.expected);
+            self.judge_batch(&mut planned, terms.overrides);
+
+            Ok(Forecast {
+                items: planned
+                    .into_iter()
+                    .map(|item| item.map_facts(drop))
+                    .collect(),
+                subjects,
+            })
+        })
+    }
+
+    fn change<'a>(
+        &'a self,
+        tx: &'a mut AuditedTx<'_>,
+        claim: &'a Claim,
+        terms: Terms<'a>,
+        on_locked: OnLocked,
+    ) -> LocalBoxFuture<'a, Result<Vec<Outcome>>> {
+        Box::pin(items::change(tx, self, claim, terms, on_locked))
+    }
+}

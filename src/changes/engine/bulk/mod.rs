@@ -1,0 +1,57 @@
+//! Operations that are too large for one transaction. Their members are frozen in a plan and
+//! changed in chunks.
+//!
+//! `operation apply` rebuilds the verb from the recorded `parameters()` and `overrides()`, so these
+//! must hold all that it needs.
+//!
+//! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members,
+//! the rows of the service, the row of the operation, the end of the audit chain.
+
+mod chunks;
+pub mod flags;
+pub mod pace;
+mod second_connection;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+pub use self::chunks::apply;
+use self::chunks::with_resume_hints;
+pub use self::flags::{BulkFlags, CHUNK};
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::Request;
+use crate::store::operator::bulk::Attribution;
+
+/// What every plan records besides its pace and the options of its verb.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct PlanOptions {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reserve: bool,
+    /// The warnings that the planner saw, for whoever approves or applies the plan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+/// Holds the dead letters of a planned operation until their turn comes.
+pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()> {
+    let operation = request.operation_id;
+    let held = context.store.reserve(request, &by(request)).await;
+    let held = held.map_err(|error| with_resume_hints(error, operation))?;
+    context.console.note(&format!(
+        "dead letters held for this operation, even across deploys: {held}"
+    ));
+    Ok(())
+}
+
+/// The current actor, to be recorded with each chunk.
+pub fn by(request: &Request) -> Attribution {
+    let actor = &request.actor;
+    Attribution {
+        record: json!({
+            "actor": actor.name, "os_user": actor.os_user, "host": actor.host,
+            "reason": request.reason, "ticket": request.ticket,
+        }),
+    }
+}

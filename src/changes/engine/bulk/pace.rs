@@ -1,0 +1,601 @@
+//! The speed and the stop conditions of a bulk change: rate, back-pressure, drift and canary.
+//!
+//! They are recorded with the plan, so that a resumed operation runs under the same conditions.
+
+use std::time::{Duration, Instant as Clock};
+
+use clap::Args;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::time_input::parse_duration;
+use crate::changes::warn_of_unused;
+use crate::domain::change::{Action, Tally};
+use crate::domain::outcome::Evidence;
+use crate::domain::recovery_policy::longest_wait;
+use crate::error::{Error, Result};
+use crate::flags::at_least::at_least;
+use crate::output::terminal::Console;
+use crate::session::context::Context;
+use crate::store::Request;
+use crate::store::operator::bulk::{self, Operation};
+use crate::store::operator::outcomes;
+
+/// In production, a larger replay needs `--canary` or `--no-canary`.
+const CANARY_IN_PRODUCTION: u64 = 1_000;
+/// The default of `--canary-wait`.
+const CANARY_WAIT: Duration = Duration::from_secs(300);
+/// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
+const DEFAULT_REFAILURE_PERCENT: u32 = 10;
+/// The polling interval while the operation waits.
+const POLL: Duration = Duration::from_millis(500);
+/// How often a running operation checks for messages that failed again.
+const WATCH: Duration = Duration::from_secs(5);
+/// The smallest sample for which a failure rate is meaningful.
+const MIN_SAMPLE: usize = 20;
+
+// Flags for the speed of a bulk change, and the conditions that stop it.
+#[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
+#[command(next_help_heading = "Many items")]
+pub struct PaceFlags {
+    /// Maximum number of items to change per second
+    #[arg(long, value_name = "N/s", value_parser = parse_rate)]
+    rate: Option<u32>,
+    /// Pause while more than N messages are waiting in a work table
+    #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
+    max_waiting: Option<u32>,
+    /// Stop if more than this percentage of the items changed after planning
+    #[arg(long, value_name = "P%", value_parser = parse_percent)]
+    max_drift: Option<u32>,
+    /// Start with N messages from different streams and errors, and continue once they are
+    /// processed or fail again
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    canary: Option<u32>,
+    /// Stop if the canary takes longer than this [default: 5m]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    canary_wait: Option<Duration>,
+    /// Skip the canary, even in production
+    #[arg(long, conflicts_with = "canary")]
+    no_canary: bool,
+    /// Stop if more than this percentage of the messages fail again [default: 10% with --canary]
+    #[arg(long, value_name = "P%", value_parser = parse_percent)]
+    stop_on_refailure: Option<u32>,
+}
+
+fn parse_rate(text: &str) -> Result<u32, String> {
+    let number = text.strip_suffix("/s").unwrap_or(text);
+    number
+        .parse()
+        .ok()
+        .filter(|rate| *rate > 0)
+        .ok_or_else(|| "expected a number of items per second, such as `200/s`".to_owned())
+}
+
+/// Parses a whole percentage, such as `10%`.
+pub fn parse_percent(text: &str) -> Result<u32, String> {
+    let number = text.strip_suffix('%').unwrap_or(text);
+    let percent = number.parse().ok().filter(|percent| *percent <= 100);
+    percent.ok_or_else(|| "expected a whole percentage from 0% to 100%".to_owned())
+}
+
+/// Whether the action lets messages run, so that there are outcomes to watch.
+pub fn lets_run(action: Action) -> bool {
+    matches!(
+        action,
+        Action::Replay | Action::Retry | Action::Unpark | Action::Release
+    )
+}
+
+impl PaceFlags {
+    /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs
+    /// no messages.
+    pub fn pace(&self, action: Action, recorded: &Value) -> Result<Pace> {
+        let recorded = Pace::recorded(recorded);
+        let canary = if self.no_canary {
+            None
+        } else {
+            self.canary.or(recorded.canary)
+        };
+        let pace = Pace {
+            rate: self.rate.or(recorded.rate),
+            max_waiting: self.max_waiting.or(recorded.max_waiting),
+            max_drift: self.max_drift.or(recorded.max_drift),
+            canary,
+            canary_wait: self.canary_wait.or(recorded.canary_wait),
+            stop_on_refailure: self.stop_on_refailure.or(recorded.stop_on_refailure),
+            new_canary: self.canary.is_some() && !self.no_canary,
+        };
+
+        if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !lets_run(action) {
+            return Err(Error::usage(format!(
+                "'{}' doesn't run any messages, so a canary has nothing to test",
+                action.name()
+            )));
+        }
+
+        Ok(pace)
+    }
+
+    /// Whether a limit is below `count`, so that these items must not be changed in one
+    /// transaction.
+    pub fn holds_back(&self, count: usize) -> bool {
+        [self.canary, self.rate, self.max_waiting]
+            .into_iter()
+            .flatten()
+            .any(|limit| (limit as usize) < count)
+    }
+
+    /// The given flags that act only between two transactions.
+    pub fn between_chunks(&self) -> impl Iterator<Item = &'static str> {
+        let flags = [
+            ("--max-waiting", self.max_waiting.is_some()),
+            ("--max-drift", self.max_drift.is_some()),
+            ("--canary", self.canary.is_some()),
+            ("--canary-wait", self.canary_wait.is_some()),
+            ("--stop-on-refailure", self.stop_on_refailure.is_some()),
+        ];
+
+        flags
+            .into_iter()
+            .filter_map(|(flag, given)| given.then_some(flag))
+    }
+
+    /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded
+    /// by mistake.
+    pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
+        let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
+        if !many || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
+            return Ok(());
+        }
+
+        Err(Error::usage(format!(
+            "in production, a replay of more than {CANARY_IN_PRODUCTION} messages needs a canary"
+        ))
+        .hint("use `--canary 50`, or `--no-canary` to skip it"))
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Pace {
+    rate: Option<u32>,
+    max_waiting: Option<u32>,
+    max_drift: Option<u32>,
+    pub(in crate::changes) canary: Option<u32>,
+    canary_wait: Option<Duration>,
+    stop_on_refailure: Option<u32>,
+    /// Whether this run was given `--canary`, in which case earlier progress does not count.
+    new_canary: bool,
+}
+
+impl Pace {
+    /// Whether back-pressure is on. Chunks must then stay small, so that little is added between
+    /// two checks.
+    pub fn pauses(&self) -> bool {
+        self.max_waiting.is_some()
+    }
+
+    pub fn warn_of_unused(&self, console: &mut Console) {
+        let unused = self.canary.is_none() && self.canary_wait.is_some();
+        warn_of_unused(
+            console,
+            unused.then_some("--canary-wait"),
+            "without --canary",
+        );
+    }
+
+    pub fn parameters(&self) -> Value {
+        json!({
+            "rate": self.rate, "max_waiting": self.max_waiting, "max_drift": self.max_drift, "canary": self.canary,
+            "canary_wait": self.canary_wait.map(|wait| wait.as_secs()),
+            "stop_on_refailure": self.stop_on_refailure,
+        })
+    }
+
+    fn recorded(parameters: &Value) -> Self {
+        let number = |name: &str| {
+            parameters["pace"][name]
+                .as_u64()
+                .and_then(|number| u32::try_from(number).ok())
+        };
+
+        Self {
+            rate: number("rate"),
+            max_waiting: number("max_waiting"),
+            max_drift: number("max_drift"),
+            canary: number("canary"),
+            canary_wait: number("canary_wait").map(|seconds| Duration::from_secs(seconds.into())),
+            stop_on_refailure: number("stop_on_refailure"),
+            new_canary: false,
+        }
+    }
+
+    /// Whether the plan has to be judged, as a baseline for drift.
+    pub fn measures_drift(&self) -> bool {
+        self.max_drift.is_some()
+    }
+
+    fn refailure(&self) -> Option<u32> {
+        self.stop_on_refailure
+            .or(self.canary.map(|_| DEFAULT_REFAILURE_PERCENT))
+    }
+}
+
+/// Why an operation stopped early.
+pub struct Stop {
+    pub why: String,
+    /// Whether resuming starts with another canary.
+    pub at_canary: bool,
+}
+
+impl Stop {
+    fn of(why: String) -> Self {
+        Self {
+            why,
+            at_canary: false,
+        }
+    }
+}
+
+/// Keeps the pace of one run of an operation.
+pub struct Pacer {
+    pace: Pace,
+    request: Request,
+    operation: Uuid,
+    begun: Clock,
+    done: u64,
+    watched: Clock,
+    /// Whether the canary has passed, as far as this run knows.
+    passed: bool,
+    /// The current canary is below this ordinal.
+    ///
+    /// Canaries that failed before this run have higher ordinals. The operator has presumably fixed
+    /// something since, and only fresh messages can prove that.
+    below: i32,
+    /// Whether a new canary runs although the operation has already got past an earlier one.
+    repeats_canary: bool,
+    /// How many messages had failed again, and how many were no longer waiting, when this run
+    /// began. They do not count towards its failure rate.
+    baseline: Option<(usize, usize)>,
+    /// How many items were skipped or failed before this run. The operator who resumes knows about
+    /// them.
+    not_done_before: Option<u64>,
+    /// Whether a runner continues this without anybody having seen what went wrong before.
+    is_takeover: bool,
+    paused: bool,
+    /// The latest count of messages that failed again.
+    pub refailed: Option<usize>,
+}
+
+impl Pacer {
+    pub fn new(pace: Pace, request: &Request, is_takeover: bool) -> Self {
+        let now = Clock::now();
+        let passed = pace.canary.is_none();
+        let operation = request.operation_id;
+        Self {
+            pace,
+            request: request.clone(),
+            operation,
+            begun: now,
+            done: 0,
+            watched: now,
+            passed,
+            below: 0,
+            repeats_canary: false,
+            baseline: None,
+            not_done_before: is_takeover.then_some(0),
+            is_takeover,
+            paused: false,
+            refailed: None,
+        }
+    }
+
+    /// Waits until the next chunk may begin. Returns its maximum size, and the ordinal that its
+    /// items must stay below.
+    pub async fn next(
+        &mut self,
+        context: &mut Context<'_>,
+        chunk: u32,
+        tally: Tally,
+    ) -> Result<Result<(u32, Option<i32>), Stop>> {
+        if let Some(stop) = self.drifted(context, tally).await? {
+            return Ok(Err(stop));
+        }
+
+        let below = match self.run_canary(context).await? {
+            Ok(below) => below,
+            Err(stop) => {
+                return Ok(Err(Stop {
+                    at_canary: true,
+                    ..stop
+                }));
+            }
+        };
+
+        if let Some(stop) = self.watch(context).await? {
+            return Ok(Err(stop));
+        }
+
+        self.wait_for_backlog(context).await?;
+        let Some(rate) = self.pace.rate else {
+            return Ok(Ok((chunk, below)));
+        };
+
+        let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
+        tokio::time::sleep(due.saturating_sub(self.begun.elapsed())).await;
+        Ok(Ok((chunk.min(rate), below)))
+    }
+
+    pub fn advance(&mut self, items: u64) {
+        self.done += items;
+    }
+
+    /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
+    async fn drifted(&mut self, context: &mut Context<'_>, tally: Tally) -> Result<Option<Stop>> {
+        let (Some(most), operation) = (self.pace.max_drift, self.operation) else {
+            return Ok(None);
+        };
+
+        let found = context
+            .store
+            .read_bare(async |tx| bulk::operation(tx, operation).await)
+            .await?;
+        let expected = found.as_ref().map_or(0.0, Operation::expected_refusals);
+        let not_done = tally.skipped + tally.failed;
+        let matched = tally.matched();
+        let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
+        let allowed = expected + matched as f64 * f64::from(most) / 100.0;
+
+        Ok((not_done as f64 > allowed).then(|| {
+            Stop::of(format!(
+                "{not_done} of {matched} items could not be changed (the plan expected \
+                 {expected:.0}); more than {most}% changed after planning (--max-drift)"
+            ))
+        }))
+    }
+
+    /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next
+    /// chunk while the canary has items left, and `None` once it has passed.
+    async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
+        let operation = self.operation;
+        let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);
+        let mut since = None;
+        while !self.passed {
+            let below = self.below;
+            let canary = context
+                .store
+                .read_bare(async |tx| bulk::canary(tx, operation, below).await)
+                .await?;
+
+            if std::mem::take(&mut self.pace.new_canary) {
+                // After a takeover, the latest canary may be this run's own, so it still has to be
+                // judged.
+                self.below = if self.is_takeover { 0 } else { canary.first };
+                self.repeats_canary = canary.passed;
+                continue;
+            }
+
+            if canary.passed && !self.repeats_canary {
+                self.passed = true;
+                break;
+            }
+
+            if canary.left_to_do > 0 {
+                return Ok(Ok(Some(0)));
+            }
+
+            // Skipped items prove nothing, so others take their place.
+            let wanted = self.pace.canary.unwrap_or_default();
+            let missing = i64::from(wanted).saturating_sub(canary.done);
+            if let Some(missing) = u32::try_from(missing).ok().filter(|missing| *missing > 0)
+                && context.store.choose_canary(&self.request, missing).await? > 0
+            {
+                return Ok(Ok(Some(0)));
+            }
+
+            let became = context
+                .store
+                .read(async |tx| outcomes::of_operation(tx, operation, Some(below)).await)
+                .await?;
+            let refailed = became
+                .iter()
+                .filter(|became| became.fate.refailed())
+                .count();
+            let waiting = became.iter().filter(|became| became.fate.waits()).count();
+            self.refailed = Some(refailed);
+
+            if let Some(stop) = self.too_many(refailed, became.len(), 1) {
+                let Some(first) = became
+                    .first()
+                    .filter(|_| self.done == 0 && !self.is_takeover)
+                else {
+                    return Ok(Err(stop));
+                };
+
+                self.below = first.ordinal;
+                context.console.note(&format!(
+                    "canary: {refailed} of {} messages failed again last time; starting with \
+                     different ones",
+                    became.len()
+                ));
+                continue;
+            }
+
+            // Messages that were handed to the service run only when it gets to them.
+            let handed_over = became
+                .iter()
+                .filter(|became| {
+                    became.fate.waits() && became.evidence == Some(Evidence::DeadLetter)
+                })
+                .count() as u64;
+            if handed_over > 0 && self.pace.canary_wait.is_none() {
+                wait = wait.max(longest_wait(handed_over) + CANARY_WAIT);
+            }
+
+            let begun = *since.get_or_insert_with(|| {
+                context.console.note(&format!(
+                    "canary: running {} first; the rest follow once the canary is processed or \
+                     fails again (timeout: {})",
+                    canary.done,
+                    humantime::format_duration(wait)
+                ));
+                Clock::now()
+            });
+
+            if waiting == 0 {
+                context.console.note(&format!(
+                    "canary: {refailed} of {} messages failed again; continuing with the rest",
+                    became.len()
+                ));
+                self.passed = true;
+            } else if begun.elapsed() >= wait {
+                return Ok(Err(Stop::of(format!(
+                    "{waiting} of {} canary messages still waiting after {}",
+                    became.len(),
+                    humantime::format_duration(wait)
+                ))));
+            } else {
+                tokio::time::sleep(POLL).await;
+            }
+        }
+
+        Ok(Ok(None))
+    }
+
+    /// Periodically checks whether too many messages failed again.
+    async fn watch(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
+        if self.pace.refailure().is_none()
+            || self.baseline.is_some() && self.watched.elapsed() < WATCH
+        {
+            return Ok(None);
+        }
+
+        let operation = self.operation;
+        let begun = Clock::now();
+        let became = context
+            .store
+            .read(async |tx| outcomes::of_operation(tx, operation, None).await)
+            .await?;
+
+        // The slower the check, the less often it runs.
+        self.watched = Clock::now() + begun.elapsed() * 4;
+        let refailed = became
+            .iter()
+            .filter(|became| became.fate.refailed())
+            .count();
+        let settled = became.iter().filter(|became| !became.fate.waits()).count();
+        self.refailed = Some(refailed);
+
+        let (refailed_before, settled_before) = *self.baseline.get_or_insert(if self.is_takeover {
+            (0, 0)
+        } else {
+            (refailed, settled)
+        });
+        let refailed = refailed.saturating_sub(refailed_before);
+        Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
+    }
+
+    fn too_many(&self, refailed: usize, of: usize, at_least: usize) -> Option<Stop> {
+        let most = self.pace.refailure()? as usize;
+        (of >= at_least && refailed * 100 > of * most).then(|| {
+            Stop::of(format!(
+                "{refailed} of {of} messages failed again, which exceeds {most}% \
+                 (--stop-on-refailure)"
+            ))
+        })
+    }
+
+    /// Pauses while the backlog exceeds `--max-waiting`.
+    async fn wait_for_backlog(&mut self, context: &mut Context<'_>) -> Result<()> {
+        let Some(most) = self.pace.max_waiting.map(i64::from) else {
+            return Ok(());
+        };
+
+        loop {
+            let waiting = context
+                .store
+                .read(async |tx| bulk::waiting(tx, most + 1).await)
+                .await?;
+
+            if waiting <= most {
+                self.paused = false;
+                return Ok(());
+            }
+
+            if !std::mem::replace(&mut self.paused, true) {
+                context.console.note(&format!(
+                    "paused: the service has more than {most} messages waiting"
+                ));
+            }
+
+            tokio::time::sleep(POLL).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flags_override_the_recorded_pace() {
+        let flags = PaceFlags {
+            rate: Some(200),
+            canary: Some(50),
+            canary_wait: Some(Duration::from_secs(90)),
+            stop_on_refailure: Some(0),
+            ..PaceFlags::default()
+        };
+        let planned = flags.pace(Action::Replay, &Value::Null).unwrap();
+        let recorded = json!({"pace": planned.parameters()});
+        let planned = Pace {
+            new_canary: false,
+            ..planned
+        };
+        assert_eq!(
+            PaceFlags::default()
+                .pace(Action::Replay, &recorded)
+                .unwrap(),
+            planned
+        );
+
+        let faster = PaceFlags {
+            rate: Some(900),
+            ..PaceFlags::default()
+        };
+        assert_eq!(
+            faster.pace(Action::Replay, &recorded).unwrap(),
+            Pace {
+                rate: Some(900),
+                ..planned
+            }
+        );
+
+        let without = PaceFlags {
+            no_canary: true,
+            ..PaceFlags::default()
+        };
+        assert_eq!(
+            without.pace(Action::Replay, &recorded).unwrap().canary,
+            None
+        );
+        assert!(flags.pace(Action::Hold, &Value::Null).is_err());
+    }
+
+    #[test]
+    fn percentages_and_rates_parse_with_or_without_a_unit() {
+        assert_eq!(
+            (
+                parse_percent("5%"),
+                parse_percent("0"),
+                parse_rate("200/s"),
+                parse_rate("7")
+            ),
+            (Ok(5), Ok(0), Ok(200), Ok(7))
+        );
+        assert!(
+            parse_percent("101%").is_err()
+                && parse_percent("-1").is_err()
+                && parse_rate("0").is_err()
+        );
+    }
+}

@@ -1,0 +1,90 @@
+//! A second connection that applies part of an operation concurrently, just as another operator
+//! could.
+//!
+//! The connections work on different streams, so they contend only for the end of the audit chain.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+use tokio::sync::Notify;
+
+use super::chunks::Chunks;
+use crate::changes::engine::locks::OnLocked;
+use crate::changes::report::warnings::Warnings;
+use crate::domain::change::Tally;
+use crate::store::Store;
+use crate::store::operator::bulk::Window;
+use crate::store::service::health::instances;
+
+/// With fewer chunks than this, a second connection does not pay off.
+const MIN_CHUNKS: u64 = 4;
+/// A worker that did nothing for this long counts as idle.
+const IDLE_AFTER: Duration = Duration::from_secs(1);
+
+/// The state that the second connection shares with the first.
+#[derive(Default)]
+pub(super) struct SecondConnection {
+    stopped: Cell<bool>,
+    ended: Notify,
+    chunk_done: Notify,
+}
+
+impl SecondConnection {
+    /// Signals that the first connection has stopped, so no new chunk may begin.
+    pub fn end(&self) {
+        self.stopped.set(true);
+        self.ended.notify_one();
+    }
+
+    /// Waits until the second connection finishes a chunk, or until `most` has passed.
+    pub async fn wait_for_chunk(&self, most: Duration) {
+        // A timeout is fine, because the caller checks again either way.
+        let _ = tokio::time::timeout(most, self.chunk_done.notified()).await;
+    }
+
+    /// Applies the second half of the pending items.
+    ///
+    /// Errors are ignored, because the first connection eventually reaches everything that is still
+    /// pending.
+    pub async fn run(&self, mut store: Store, chunks: &Chunks<'_>, tally: Tally) -> Warnings {
+        let mut warnings = Warnings::default();
+        if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
+            return warnings;
+        }
+
+        let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
+        let mut window = Window {
+            from,
+            below: None,
+            size: chunks.size,
+        };
+
+        while !self.stopped.get() {
+            let begun = Instant::now();
+            match chunks
+                .apply_next(&mut store, window, OnLocked::Defer, &mut warnings)
+                .await
+            {
+                Ok(Some(done)) => window.from = done.next,
+                Ok(None) | Err(_) => break,
+            }
+
+            self.chunk_done.notify_one();
+            let worked = begun.elapsed();
+            let lately = worked.max(IDLE_AFTER);
+
+            // Leave most of the time to the service's workers. On two cores they would otherwise
+            // lose a quarter of their throughput.
+            if store
+                .read_bare(async |tx| instances::others_work(tx, lately).await)
+                .await
+                .unwrap_or(true)
+            {
+                let _ = tokio::time::timeout(2 * worked, self.ended.notified()).await;
+            }
+        }
+
+        store.close().await;
+        warnings
+    }
+}

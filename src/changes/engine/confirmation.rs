@@ -1,0 +1,200 @@
+//! Shows a change to the operator, and remembers exactly what they agreed to.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use super::Change;
+use super::plan::{Proposal, StoredPlan};
+use crate::changes::consent::prompt::{Question, agree};
+use crate::changes::engine::assessment::{Assessment, JudgeOptions};
+use crate::changes::engine::trial::Trial;
+use crate::changes::report;
+use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::operator::bulk::take_all;
+use crate::store::{AuditedTx, Begun, Mode, Next, ReadTx};
+
+/// An id with its work table, if known, because an id can be in two tables.
+pub(super) type Member = (Option<WorkTable>, Uuid);
+
+/// What the operator agreed to.
+#[derive(Default)]
+pub(super) struct Consent {
+    /// The override flags that were given, or granted by a yes at the prompt.
+    pub overrides: Vec<&'static str>,
+    /// The matches of a filter that were shown. No others may change.
+    pub shown: Option<BTreeSet<Member>>,
+    /// The items that were shown as refused. They stay so if the change is made in one transaction.
+    pub left_out: Vec<Outcome>,
+    pub prompted: bool,
+}
+
+pub(super) enum Confirmation {
+    Given(Consent),
+    /// The matches don't fit into one transaction, so they are frozen as a plan before the prompt.
+    Deferred(Box<StoredPlan>),
+}
+
+impl Change<'_> {
+    pub(super) async fn confirm(&self, context: &mut Context<'_>) -> Result<Confirmation> {
+        let proposal = match self.named {
+            _ if self.flags.yes => self.unassessed(context).await?,
+            Some(ids) => self.assess_ids(context, ids, &Trial::default()).await?,
+            None => return self.confirm_matches(context).await,
+        };
+        self.ask(context, &proposal).map(Confirmation::Given)
+    }
+
+    /// With `--yes` nothing is shown, except for a warning that names the service in production.
+    pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
+        let service = if self.production {
+            context
+                .store
+                .read(async |tx| Ok(tx.capabilities().service.clone()))
+                .await?
+        } else {
+            String::new()
+        };
+
+        Ok(Proposal {
+            service,
+            assessment: None,
+        })
+    }
+
+    /// Assesses the given ids in a read-only transaction.
+    pub(super) async fn assess_ids(
+        &self,
+        context: &mut Context<'_>,
+        ids: &[Uuid],
+        trial: &Trial,
+    ) -> Result<Proposal> {
+        let overrides = self.verb.overrides();
+        let options = JudgeOptions {
+            overrides: &overrides,
+            trial,
+            asked: self.applies_now && ids.len() == 1,
+        };
+        let assess = async |tx: &mut ReadTx<'_>| {
+            let malformed = &self.chosen.malformed;
+            let expected = self.flags.expect;
+            let assessment =
+                Assessment::of_named(tx, self.verb, ids, malformed, &options, expected).await?;
+
+            Ok(Proposal {
+                service: tx.capabilities().service.clone(),
+                assessment: Some(assessment),
+            })
+        };
+        let proposal = context.store.read(assess).await?;
+        context.adopt_server_clock();
+        Ok(proposal)
+    }
+
+    async fn confirm_matches(&self, context: &mut Context<'_>) -> Result<Confirmation> {
+        let overrides = self.verb.overrides();
+        let trial = Trial::default();
+        let progress = self.progress(context);
+        let mut shown = BTreeSet::new();
+        let assess = async |tx: &mut AuditedTx<'_>| {
+            let count = self.select_expected(tx).await?;
+            let options = JudgeOptions {
+                overrides: &overrides,
+                trial: &trial,
+                asked: count == 1,
+            };
+            let proposal = self.propose(tx, count, &options, &progress).await?;
+            if count == 0 || !self.fits_one_transaction(count) {
+                return Ok(Next::Keep(proposal));
+            }
+
+            for claim in take_all(tx).await? {
+                shown.extend(claim.ids.iter().map(|id| (claim.table, *id)));
+            }
+
+            Ok(Next::Leave(proposal))
+        };
+
+        let begun = context
+            .store
+            .operate(&self.request, Mode::Apply, assess)
+            .await?;
+        drop(progress);
+        context.adopt_server_clock();
+
+        let Begun::Left(proposal) = begun else {
+            return Ok(Confirmation::Deferred(Box::new(StoredPlan::of(begun)?)));
+        };
+
+        Ok(Confirmation::Given(Consent {
+            shown: Some(shown),
+            ..self.ask(context, &proposal)?
+        }))
+    }
+
+    /// Prompts if necessary, and notes what a yes grants and what it leaves out.
+    pub(super) fn ask(&self, context: &mut Context<'_>, proposal: &Proposal) -> Result<Consent> {
+        let action = self.action();
+        let assessment = proposal.assessment.as_ref();
+        let question = Question {
+            action,
+            service: &proposal.service,
+            ready: assessment.map_or(1, Assessment::with_a_yes),
+            matched: assessment.map_or(1, |assessment| assessment.members),
+        };
+
+        let prompted = agree(context, &question, self.flags.yes, |console| {
+            assessment
+                .into_iter()
+                .for_each(|assessment| report::before(console, action, assessment));
+        })?;
+        let mut consent = Consent {
+            overrides: self.verb.overrides(),
+            prompted,
+            ..Consent::default()
+        };
+
+        if let Some(assessment) = assessment {
+            consent
+                .overrides
+                .extend(assessment.by_a_yes.iter().filter(|_| prompted));
+
+            let refused = assessment
+                .items
+                .iter()
+                .filter(|item| item.result != ItemResult::Done);
+            consent.left_out = refused.cloned().collect();
+        }
+
+        if let Some(confirmed) = &self.confirmed {
+            let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
+            let unseen = self
+                .named
+                .into_iter()
+                .flatten()
+                .filter(|id| !shown.contains(id));
+
+            let left_out = |id: &Uuid| {
+                Outcome::new(
+                    id.to_string(),
+                    ItemResult::Skipped,
+                    "it would not be changed",
+                )
+            };
+
+            consent.left_out = confirmed
+                .refused
+                .iter()
+                .chain(unseen)
+                .map(left_out)
+                .collect();
+
+            consent.prompted = true;
+        }
+
+        Ok(consent)
+    }
+}

@@ -1,0 +1,254 @@
+//! Changes a batch of items: lock, plan under the locks, then refuse or apply.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use super::any_verb::Terms;
+use super::locks::{self, OnLocked};
+use super::outcome::{refused, refused_by_server};
+use super::precedence::LapsedObjections;
+use super::side_effects;
+use crate::changes::Verb;
+use crate::domain::change::{ItemResult, Objection, Outcome, Planned};
+use crate::error::{Error, Result};
+use crate::store::AuditedTx;
+use crate::store::operator::bulk::Claim;
+
+/// Changes or refuses each item of a claim, and returns the outcomes in order.
+pub async fn change<V: Verb>(
+    tx: &mut AuditedTx<'_>,
+    verb: &V,
+    claim: &Claim,
+    Terms {
+        overrides,
+        expected,
+        left_out,
+    }: Terms<'_>,
+    on_locked: OnLocked,
+) -> Result<Vec<Outcome>> {
+    let Claim {
+        ordinals,
+        ids,
+        table,
+    } = claim;
+
+    if verb.action().changes_the_service() {
+        tx.require_usable_schema().await?;
+    }
+
+    verb.begin(*table);
+    let locks = verb.lock(tx, ids, on_locked).await?;
+    let mut planned = verb.plan(tx, ids).await?;
+    tx.resolve_parameters(verb.parameters());
+
+    for (item, before) in planned.iter_mut().zip(locks.targets) {
+        // Someone else finished or moved the row while we waited. If the id names another row now,
+        // we hold no lock on that row.
+        if before.is_some() && item.target != before {
+            item.target = before;
+            item.objections.insert(
+                0,
+                Objection::new("gone", "another session removed the row in the meantime"),
+            );
+        }
+    }
+
+    // Earlier chunks have been applied, so only the items of this one can lift an objection.
+    let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
+    object_to_left_out(&mut planned, overrides, left_out);
+
+    // Only ready items need their locks, so an item that is refused anyway gets no objection for a
+    // lock.
+    for item in &mut planned {
+        if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
+            item.objections
+                .push(locks::objection("the row is locked by another session"));
+        }
+    }
+
+    let mut deferred = locks::hold_back_followers(&mut planned);
+    lapsed.reinstate(&mut planned, overrides);
+    if on_locked != OnLocked::Defer {
+        deferred.clear();
+    }
+
+    // Deferred items belong to a later chunk, so this chunk starts at the first item that is not
+    // deferred.
+    if let Some((_, &first)) = ordinals
+        .iter()
+        .enumerate()
+        .find(|(nth, _)| !deferred.contains(nth))
+        && !deferred.is_empty()
+    {
+        tx.begin_chunk(first);
+    }
+
+    object_to_count(&mut planned, expected);
+    verb.judge_batch(&mut planned, overrides);
+    let ready: Vec<(i32, &Planned<V::Facts>)> = ordinals
+        .iter()
+        .copied()
+        .zip(&planned)
+        .filter(|(_, item)| item.ready(overrides))
+        .collect();
+
+    let mut changed = apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned())
+        .await?
+        .into_iter();
+    let mut outcomes = Vec::with_capacity(planned.len());
+    for (nth, item) in planned.iter().enumerate() {
+        let outcome = if item.ready(overrides) {
+            changed.next()
+        } else {
+            Some(refused(item, overrides))
+        };
+        let mut outcome = outcome.ok_or_else(|| lost_an_item(verb))?;
+        if deferred.contains(&nth) {
+            outcome.result = ItemResult::Pending;
+        }
+        outcomes.push(outcome);
+    }
+
+    Ok(outcomes)
+}
+
+/// Applies the items together. If the server refuses that, applies them one by one, so that one bad
+/// item does not stop the rest.
+///
+/// `precedence` returns the objection to an item that has to wait for another.
+async fn apply_each<V: Verb>(
+    tx: &mut AuditedTx<'_>,
+    verb: &V,
+    ready: &[(i32, &Planned<V::Facts>)],
+    precedence: impl Fn(&Planned<V::Facts>) -> Option<Objection>,
+) -> Result<Vec<Outcome>> {
+    if ready.is_empty() {
+        return Ok(Vec::new());
+    }
+    if let Ok(outcomes) = tx.attempt(async |tx| apply(tx, verb, ready).await).await? {
+        return Ok(outcomes);
+    }
+
+    let mut outcomes: Vec<Option<Outcome>> = vec![None; ready.len()];
+    let mut changed = BTreeSet::new();
+    loop {
+        let may_go = |&index: &usize| {
+            let awaited = precedence(ready[index].1).and_then(|objection| objection.lapses_with);
+            outcomes[index].is_none() && awaited.is_none_or(|letter| changed.contains(&letter))
+        };
+        let next: Vec<usize> = (0..ready.len()).filter(may_go).collect();
+        if next.is_empty() {
+            break;
+        }
+
+        for index in next {
+            let (_, item) = ready[index];
+            let attempt = tx
+                .attempt(async |tx| apply(tx, verb, &ready[index..=index]).await)
+                .await?;
+            let outcome = match attempt {
+                Ok(mut outcome) => outcome.pop().ok_or_else(|| lost_an_item(verb))?,
+                Err(why) => refused_by_server(item, &why),
+            };
+            if outcome.result == ItemResult::Done {
+                changed.extend(item.dead_letter_id());
+            }
+
+            outcomes[index] = Some(outcome);
+        }
+    }
+
+    let held_back = |item: &Planned<V::Facts>| {
+        let objections = precedence(item).into_iter().collect();
+        refused(
+            &Planned::<()> {
+                target: item.target.clone(),
+                objections,
+                ..Planned::unknown(item.named, "")
+            },
+            &[],
+        )
+    };
+
+    Ok(outcomes
+        .into_iter()
+        .zip(ready)
+        .map(|(outcome, (_, item))| outcome.unwrap_or_else(|| held_back(item)))
+        .collect())
+}
+
+fn lost_an_item(verb: &impl Verb) -> Error {
+    Error::bug(format!("{} lost an item", verb.action().name()))
+}
+
+async fn apply<V: Verb>(
+    tx: &mut AuditedTx<'_>,
+    verb: &V,
+    items: &[(i32, &Planned<V::Facts>)],
+) -> Result<Vec<Outcome>> {
+    side_effects::observe(tx, async |tx| verb.apply(tx, items).await).await
+}
+
+/// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was
+/// open, but a yes covers only what was shown to change.
+fn object_to_left_out<F>(
+    planned: &mut [Planned<F>],
+    overrides: &[&'static str],
+    left_out: &[Outcome],
+) {
+    for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
+        let named = item.named.to_string();
+        // A filter can match one id in two tables.
+        let is_item = |shown: &&Outcome| {
+            let tables = shown.target.as_ref().zip(item.target.as_ref());
+            shown.named == named
+                && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
+        };
+
+        if let Some(shown) = left_out.iter().find(is_item) {
+            let why = format!(
+                "it was not included in the change you confirmed (preview: {})",
+                shown.message
+            );
+            item.objections.push(Objection::new("not-agreed", why));
+        }
+    }
+}
+
+/// Objects to every item if the number of ids that name a row differs from `--expect`.
+pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u64>) {
+    let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
+    if let Some(expected) = expected.filter(|&expected| expected != matched) {
+        let mismatch = Objection::new(
+            "expectation",
+            format!("{matched} of the ids matched, but --expect is {expected}"),
+        );
+        planned
+            .iter_mut()
+            .for_each(|item| item.objections.insert(0, mismatch.clone()));
+    }
+}
+
+/// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (6).
+pub async fn change_all(
+    tx: &mut AuditedTx<'_>,
+    verb: &dyn super::any_verb::AnyVerb,
+    ids: &[Uuid],
+) -> Result<Vec<Outcome>> {
+    let terms = Terms {
+        overrides: &verb.overrides(),
+        ..Terms::default()
+    };
+    let outcomes = verb
+        .change(tx, &Claim::named(ids), terms, OnLocked::Wait)
+        .await?;
+
+    match outcomes
+        .iter()
+        .find(|outcome| outcome.result != ItemResult::Done)
+    {
+        Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),
+        None => Ok(outcomes),
+    }
+}

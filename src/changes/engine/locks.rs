@@ -1,0 +1,84 @@
+//! The locks of a change, and items whose rows are locked by other sessions.
+//!
+//! A brief lock must not make a change skip a message, or let the followers of that message
+//! overtake it.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::domain::change::{Objection, Planned, Target};
+
+const LOCKED: &str = "locked";
+
+/// What to do with an item whose row is locked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OnLocked {
+    /// Wait for the lock if there is a single item, and refuse otherwise. Used for a few named ids.
+    Wait,
+    /// Refuse the item. Used when the lock has lasted too long, or for a selection that was
+    /// confirmed at a prompt.
+    Refuse,
+    /// Leave the item and its followers pending for a later chunk.
+    Defer,
+}
+
+/// The result of [`Verb::lock`](crate::changes::Verb::lock).
+#[derive(Debug)]
+pub struct Locks {
+    /// The locked rows, as [`Verb::rows`](crate::changes::Verb::rows) names them.
+    pub rows: BTreeSet<Uuid>,
+    /// The row that each id named before it was locked, in order. Empty if there was no lookup.
+    pub targets: Vec<Option<Target>>,
+}
+
+impl Locks {
+    /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused
+    /// as `gone`.
+    pub fn new<F>(rows: BTreeSet<Uuid>, found: Vec<Planned<F>>) -> Self {
+        Self {
+            rows,
+            targets: found.into_iter().map(|item| item.target).collect(),
+        }
+    }
+
+    /// For rows that were not read first, so that a vanished row looks like one that never existed.
+    pub fn without_lookup(rows: BTreeSet<Uuid>) -> Self {
+        Self {
+            rows,
+            targets: Vec::new(),
+        }
+    }
+}
+
+pub fn objection(why: &str) -> Objection {
+    Objection::new(LOCKED, why)
+}
+
+/// Objects to the followers of locked items, which would overtake them. Returns the indexes of
+/// both.
+pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
+    let mut held_back = BTreeSet::new();
+    let mut streams = BTreeSet::new();
+    for (place, item) in planned.iter_mut().enumerate() {
+        let stream = item.target.as_ref().and_then(|target| target.stream_id);
+        let held = item
+            .objections
+            .iter()
+            .any(|objection| objection.code == LOCKED);
+        if !held && !stream.is_some_and(|stream| streams.contains(&stream)) {
+            continue;
+        }
+
+        if !held {
+            item.objections.push(objection(
+                "an earlier row in its stream is locked by another session",
+            ));
+        }
+
+        held_back.insert(place);
+        streams.extend(stream);
+    }
+
+    held_back
+}

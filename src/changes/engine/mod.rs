@@ -1,0 +1,376 @@
+//! One path for every change, of one message or of forty thousand: select, assess, approve, apply,
+//! report.
+//!
+//! A change that fits into one transaction gets one audit record. A larger one, or one that needs a
+//! plan because of a flag or an approval, is stored as an operation and applied in chunks. No lock
+//! is held during a prompt.
+//!
+//! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different
+//! question:
+//!
+//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this step, unless
+//!    `--max-drift` needs a baseline. A stored plan then plans only its first member, to resolve
+//!    the options that are recorded.
+//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale
+//!    by now, because a prompt can stay open for any time. Only this plan is applied, so this step
+//!    is never skipped.
+//!
+//! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a
+//! trial, and then step 1.
+
+pub mod any_verb;
+pub mod assessment;
+pub mod bulk;
+mod confirmation;
+mod direct;
+pub mod items;
+pub mod locks;
+pub mod one_step;
+pub mod outcome;
+mod plan;
+mod precedence;
+mod preview;
+mod requested;
+pub mod selected;
+pub mod side_effects;
+mod trial;
+
+use std::cell::Cell;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use self::any_verb::AnyVerb;
+use self::bulk::pace::Pace;
+use self::bulk::{BulkFlags, CHUNK};
+use self::confirmation::{Confirmation, Consent};
+use self::direct::Direct;
+use self::outcome::status;
+use super::consent::requirements::{check_count, has_implied_count, warn_of_unused};
+use super::consent::{approver, prompt};
+use super::report::{self, ItemReport, Stage};
+use super::{Chosen, new_request, reason, requests};
+use crate::domain::change::{Action, Outcome};
+use crate::domain::conclusion::Conclusion;
+use crate::domain::request::Confirmed;
+use crate::error::{Error, Result};
+use crate::flags::reason::ChangeFlags;
+use crate::output::terminal::Progress;
+use crate::session::context::Context;
+use crate::store::operator::bulk::{Members, choose, count_no_ops, keep_members};
+use crate::store::{AuditedTx, Request, Settled};
+
+struct Change<'a> {
+    verb: &'a dyn AnyVerb,
+    chosen: &'a Chosen,
+    flags: &'a ChangeFlags,
+    bulk: &'a BulkFlags,
+    request: Request,
+    pace: Pace,
+    /// The ids, if the change was given by ids and fits into one transaction.
+    named: Option<&'a [Uuid]>,
+    production: bool,
+    /// False for `--dry-run` and `--plan-only`.
+    applies_now: bool,
+    /// Whether a large change may run without `--expect` or `--max-items`.
+    count_is_optional: bool,
+    /// On a runner, what the requester saw before saying yes.
+    confirmed: Option<Confirmed>,
+    /// How many items were left out of the plan because the requester saw them refused.
+    left_out: Cell<u64>,
+    /// How many matches of the filter are not selected, because they need no change.
+    no_ops: u64,
+}
+
+/// Runs a change from selection to exit code.
+///
+/// Fails if approval is missing (5) or the number of items is unexpected (6). An output error (74)
+/// says whether the change was made.
+pub async fn run(
+    context: &mut Context<'_>,
+    verb: &dyn AnyVerb,
+    chosen: &Chosen,
+    flags: &ChangeFlags,
+    bulk: &BulkFlags,
+) -> Result<Conclusion> {
+    let mut change = Change::new(context, verb, chosen, flags, bulk)?;
+    change.check_flags(context)?;
+    if change.named.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
+        return change.report_no_ids(context);
+    }
+
+    // Usage errors are normally reported before a missing approval. But counting and assessing the
+    // matches of a filter is slow, so a run that cannot be approved fails first.
+    if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive()
+    {
+        return Err(prompt::missing(change.action()));
+    }
+
+    change.count_no_ops(context).await?;
+
+    requests::engine(context, async |context| {
+        match (context.is_requester(), change.applies_now) {
+            (true, _) if !flags.dry_run => change.request(context).await,
+            (_, true) => change
+                .apply(context)
+                .await
+                .map(|conclusion| change.count_left_out(context, conclusion)),
+            (_, false) => change.preview(context).await,
+        }
+    })
+    .await
+}
+
+impl<'a> Change<'a> {
+    fn new(
+        context: &Context<'_>,
+        verb: &'a dyn AnyVerb,
+        chosen: &'a Chosen,
+        flags: &'a ChangeFlags,
+        bulk: &'a BulkFlags,
+    ) -> Result<Self> {
+        let applies_now = !flags.dry_run && !bulk.plan_only;
+        let named = chosen
+            .few(bulk.chunk.unwrap_or(CHUNK))
+            .filter(|ids| !bulk.plan_only && !bulk.pace.holds_back(ids.len()));
+        let ids = named.iter().copied().flatten().map(Uuid::to_string);
+        let request = Request {
+            selection: chosen.selection.clone(),
+            parameters: if named.is_some() {
+                verb.parameters()
+            } else {
+                json!({})
+            },
+            named: ids.chain(chosen.malformed.iter().cloned()).collect(),
+            ..new_request(context, verb.action(), &reason(context, flags)?)?
+        };
+
+        let pace = bulk.pace.pace(verb.action(), &Value::Null);
+        let confirmed = context.confirmed().cloned();
+        Ok(Self {
+            // With a few ids, a pace that makes no sense only draws a warning.
+            pace: if named.is_some() {
+                pace.unwrap_or_default()
+            } else {
+                pace?
+            },
+            production: context.settings.is_production(),
+            count_is_optional: context.console.interactive()
+                || confirmed.is_some()
+                || !applies_now
+                || has_implied_count(verb.action()),
+            verb,
+            chosen,
+            flags,
+            bulk,
+            request,
+            named,
+            applies_now,
+            confirmed,
+            left_out: Cell::default(),
+            no_ops: 0,
+        })
+    }
+
+    /// Checks what can be checked without the database, and warns about flags that have no effect.
+    fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
+        let Self {
+            flags, bulk, pace, ..
+        } = self;
+        report::check(
+            context.console.layout(),
+            self.named.is_some(),
+            !self.applies_now,
+        )?;
+
+        let Some(ids) = self.named else {
+            pace.warn_of_unused(context.console);
+            return Ok(());
+        };
+
+        let unused = bulk
+            .pace
+            .between_chunks()
+            .chain(bulk.reserve.then_some("--reserve"));
+        warn_of_unused(
+            context.console,
+            unused,
+            "when the items are changed in a single transaction",
+        );
+
+        // `--expect` is checked later, against the number of ids that name a row.
+        let count = ids.len() as u64;
+        check_count(
+            count,
+            flags.expect.map(|_| count),
+            bulk.max_items,
+            self.count_is_optional,
+        )?;
+
+        self.require_canary_choice(count)
+    }
+
+    /// Counts the matches that need no change, and says that they are ignored.
+    async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
+        let members = &self.chosen.members;
+        if members.no_ops().is_empty() {
+            return Ok(());
+        }
+
+        let counts = context
+            .store
+            .read(async |tx| count_no_ops(tx, members).await)
+            .await?;
+
+        for sentence in counts.sentences() {
+            context.console.note(&sentence);
+        }
+
+        self.no_ops = counts.total();
+        Ok(())
+    }
+
+    /// Refuses a number of selected matches that the operator does not expect.
+    ///
+    /// `--expect` may include the matches that need no change, as a list with the same filter does.
+    fn check_matches(&self, count: u64, count_is_optional: bool) -> Result<()> {
+        let expected = match self.flags.expect {
+            Some(expected) if expected == count + self.no_ops => Some(count),
+            expected => expected,
+        };
+        check_count(count, expected, self.bulk.max_items, count_is_optional)
+    }
+
+    /// Applies the change in one transaction if possible, and otherwise as a stored plan.
+    async fn apply(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        if self.needs_plan() {
+            return self.apply_as_plan(context, None).await;
+        }
+
+        let consent = match self.confirm(context).await? {
+            Confirmation::Given(consent) => consent,
+            Confirmation::Deferred(plan) => return self.apply_plan(context, &plan, None).await,
+        };
+
+        match self.apply_directly(context, &consent).await? {
+            Direct::Applied(settled) => self.report(context, &settled, &consent),
+            Direct::TooLarge(plan) => self.apply_plan(context, &plan, Some(&consent)).await,
+            Direct::NeedsApprover if !self.action().can_be_planned() => {
+                Err(approver::cannot_wait(self.action().name()))
+            }
+            Direct::NeedsApprover | Direct::RowsLocked => {
+                self.apply_as_plan(context, Some(&consent)).await
+            }
+        }
+    }
+
+    fn action(&self) -> Action {
+        self.verb.action()
+    }
+
+    fn needs_plan(&self) -> bool {
+        self.named.is_none() && (self.bulk.reserve || self.pace != Pace::default())
+    }
+
+    fn fits_one_transaction(&self, count: u64) -> bool {
+        count <= u64::from(self.bulk.chunk.unwrap_or(CHUNK).min(CHUNK))
+    }
+
+    fn require_canary_choice(&self, count: u64) -> Result<()> {
+        if self.production && self.applies_now {
+            self.bulk
+                .pace
+                .require_canary_choice(self.action(), &self.pace, count)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn progress(&self, context: &mut Context<'_>) -> Progress {
+        context
+            .console
+            .progress(&format!("{}: checking items", self.action().name()), None)
+    }
+
+    /// Selects the members of the transaction's operation, and returns their number.
+    async fn select(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
+        if let Some(word) = self.chosen.malformed.first() {
+            return Err(Error::usage(format!("'{word}' is not a valid id"))
+                .hint("all ids must be valid to plan them as one operation"));
+        }
+
+        if self.applies_now && self.action().changes_the_service() {
+            // Fail before a plan is stored that could not be applied.
+            tx.require_usable_schema().await?;
+        }
+
+        let count = choose(tx, &self.chosen.members, self.action()).await?;
+        match &self.confirmed {
+            Some(confirmed) => Ok(count - keep_members(tx, &confirmed.shown).await?),
+            None => Ok(count),
+        }
+    }
+
+    /// Like [`select`](Self::select), but refuses a number that the operator does not expect.
+    async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
+        let count = self.select(tx).await?;
+        // A requester who saw the matches has already checked their number.
+        if self.named.is_none() && self.confirmed.is_none() {
+            self.check_matches(count, self.count_is_optional)?;
+        }
+        if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {
+            return Err(Error::conflict("no waiting rows match these ids"));
+        }
+        Ok(count)
+    }
+
+    fn report(
+        &self,
+        context: &mut Context<'_>,
+        settled: &Settled,
+        consent: &Consent,
+    ) -> Result<Conclusion> {
+        context.adopt_server_clock();
+        let report = ItemReport {
+            overrides: &consent.overrides,
+            warn: !consent.prompted,
+            ..ItemReport::new(self.action(), Stage::Result, settled)
+        };
+        let conclusion = report.print_or_summarize(context, self.named.is_some())?;
+        let tally = settled.tally();
+
+        Ok(conclusion.with_status(if tally.matched() > 0 {
+            status(tally)
+        } else {
+            context.status_of_list(0)
+        }))
+    }
+
+    /// An empty list of ids is normal in a pipe, so it is no error and leaves no record.
+    fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let unused = self
+            .flags
+            .expect
+            .filter(|&expected| expected > 0)
+            .map(|_| "--expect");
+        warn_of_unused(context.console, unused, "on an empty list of ids");
+
+        let nothing = self.settled(Vec::new());
+        let overrides = self.verb.overrides();
+        let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
+        let conclusion = ItemReport {
+            overrides: &overrides,
+            ..report
+        }
+        .print(context)?;
+
+        Ok(conclusion.with_status(context.status_of_list(0)))
+    }
+
+    fn settled(&self, outcomes: Vec<Outcome>) -> Settled {
+        Settled {
+            operation_id: self.request.operation_id,
+            outcomes,
+        }
+    }
+}

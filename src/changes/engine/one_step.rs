@@ -1,0 +1,431 @@
+//! The path of every change that is not a [`Verb`](crate::changes::Verb): reason, `--expect`, dry run,
+//! approver, prompt, report.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::bulk;
+use crate::changes::consent::approver;
+use crate::changes::consent::prompt::{Question, agree};
+use crate::changes::consent::requirements::{DRY, Requirements, approval};
+use crate::changes::report::{self, ItemReport, Stage};
+use crate::changes::requests::{self, Additions};
+use crate::changes::{check_expected, new_request, reason, warn_of_unused};
+use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::request::Confirmed;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::output::terminal::Console;
+use crate::session::context::Context;
+use crate::store::operator::bulk::Operation;
+use crate::store::{AuditedTx, Mode, Request, Settled};
+
+/// When the operator has to confirm a change.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Prompt {
+    /// On a terminal, and otherwise with `--yes`.
+    Always,
+    /// Released scripts run this change without `--yes`.
+    OnTerminal,
+    /// The change only stops work.
+    Never,
+}
+
+enum Items {
+    /// The predicted outcomes. Those that would be changed are pending.
+    Listed(Vec<Outcome>),
+    /// The items of a stored operation.
+    Stored(Tally),
+}
+
+pub struct OneStep {
+    flags: ChangeFlags,
+    request: Request,
+    service: String,
+    items: Items,
+    prompt: Prompt,
+    /// `None` if no policy applies to this command.
+    needs_approver: Option<bool>,
+    precondition: Result<()>,
+    revision: Option<String>,
+}
+
+impl OneStep {
+    /// Starts a change of our own schema. Fails without a reason, or if the report lacks a
+    /// requested column.
+    pub fn new(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
+        let step = Self::of(
+            new_request(context, action, &reason(context, flags)?)?,
+            flags,
+        );
+        context.console.layout().shown(Stage::of(flags).kind())?;
+        Ok(step)
+    }
+
+    /// Starts a change that has a report of its own, and so only needs [`approve`](Self::approve).
+    pub fn with_reason(
+        context: &Context<'_>,
+        action: Action,
+        why: &ActionReason,
+        yes: bool,
+    ) -> Result<Self> {
+        Ok(Self::of(
+            new_request(context, action, why)?,
+            &ChangeFlags {
+                yes,
+                ..ChangeFlags::default()
+            },
+        ))
+    }
+
+    /// Starts a change of a stored operation, and points the store at its service.
+    pub fn on_operation(
+        context: &mut Context<'_>,
+        id: Uuid,
+        operation: &Operation,
+        flags: &ChangeFlags,
+    ) -> Result<Self> {
+        let why = reason(context, flags)?;
+        let action = operation.action().ok_or_else(|| {
+            Error::schema(format!(
+                "this version of whizbang doesn't support the action '{}'",
+                operation.action
+            ))
+            .hint("use the version that planned the operation")
+        })?;
+
+        context.store.aim_at(&operation.service)?;
+        let parameters = operation.parameters.clone();
+        let request = Request {
+            operation_id: id,
+            parameters,
+            ..new_request(context, action, &why)?
+        };
+
+        Ok(Self {
+            items: Items::Stored(operation.tally()),
+            ..Self::of(request, flags).service(&operation.service)
+        })
+    }
+
+    fn of(request: Request, flags: &ChangeFlags) -> Self {
+        Self {
+            flags: flags.clone(),
+            request,
+            service: "whizbang_operator".to_owned(),
+            items: Items::Listed(Vec::new()),
+            prompt: Prompt::Always,
+            needs_approver: None,
+            precondition: Ok(()),
+            revision: None,
+        }
+    }
+
+    pub fn action(&self) -> Action {
+        self.request.action
+    }
+
+    pub fn service(self, service: &str) -> Self {
+        Self {
+            service: service.to_owned(),
+            ..self
+        }
+    }
+
+    /// The predicted outcomes. Those that would be changed are pending.
+    pub fn items(mut self, items: Vec<Outcome>) -> Self {
+        self.request.named = items.iter().map(|item| item.named.clone()).collect();
+        Self {
+            items: Items::Listed(items),
+            ..self
+        }
+    }
+
+    pub fn selection(mut self, selection: Value) -> Self {
+        self.request.selection = selection;
+        self
+    }
+
+    pub fn parameters(mut self, parameters: Value) -> Self {
+        self.request.parameters = parameters;
+        self
+    }
+
+    pub fn prompt(self, prompt: Prompt) -> Self {
+        Self { prompt, ..self }
+    }
+
+    pub fn needs_approver(self, needed: bool) -> Self {
+        Self {
+            needs_approver: Some(needed),
+            ..self
+        }
+    }
+
+    /// An error here ends the real run before the prompt. A dry run only reports it.
+    pub fn precondition(self, precondition: Result<()>) -> Self {
+        Self {
+            precondition,
+            ..self
+        }
+    }
+
+    /// The revision of the item that the prompt describes. A runner refuses if it finds another
+    /// one.
+    pub fn revision(self, revision: String) -> Self {
+        Self {
+            revision: Some(revision),
+            ..self
+        }
+    }
+
+    /// Previews the change, or calls `apply` once it is approved. `apply` also prints the result.
+    pub async fn run(
+        self,
+        context: &mut Context<'_>,
+        apply: impl AsyncFnOnce(&mut Context<'_>, &Request) -> Result<Conclusion>,
+    ) -> Result<Conclusion> {
+        self.check_flags(context)?;
+        if self.flags.dry_run {
+            return self.preview(context).await;
+        }
+
+        requests::engine(context, async |context| {
+            if !context.is_requester() {
+                self.check_revision(context)?;
+                let request = self.approve(context).await?;
+                return apply(context, &request).await;
+            }
+
+            if self.tally().pending == 0 && !self.is_confirmed(context) {
+                // There would be no prompt, and the runner might not refuse what is refused here.
+                let refused = Settled {
+                    operation_id: Uuid::nil(),
+                    outcomes: self.listed().to_vec(),
+                };
+                ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
+                return self.precondition.map(|()| ExitStatus::Conflict.into());
+            }
+
+            let revision = self
+                .revision
+                .clone()
+                .filter(|_| !self.is_confirmed(context));
+            let additions = Additions {
+                continues: matches!(self.items, Items::Stored(_))
+                    .then_some(self.request.operation_id),
+                confirmed: revision.is_some().then(|| Confirmed {
+                    revision,
+                    ..Confirmed::default()
+                }),
+                ..Additions::default()
+            };
+
+            // The runner decides whether the change needs approval.
+            let request = Self {
+                needs_approver: None,
+                ..self
+            }
+            .approve(context)
+            .await?;
+            requests::submit(context, &request, additions).await
+        })
+        .await
+    }
+
+    /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run
+    /// rolls it back.
+    pub async fn write(
+        self,
+        context: &mut Context<'_>,
+        write: impl AsyncFn(&mut AuditedTx<'_>) -> Result<()>,
+    ) -> Result<Conclusion> {
+        let done: Vec<Outcome> = self
+            .listed()
+            .iter()
+            .map(|item| Outcome {
+                result: ItemResult::Done,
+                ..item.clone()
+            })
+            .collect();
+        let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done.clone());
+
+        if self.flags.dry_run && !context.is_requester() {
+            context
+                .store
+                .mutate(&self.request, Mode::DryRun, work)
+                .await?;
+        }
+
+        self.run(context, async |context, request| {
+            let settled = context.store.mutate(request, Mode::Apply, work).await?;
+            Self::report(context, request.action, &settled)
+        })
+        .await
+    }
+
+    /// Prints the result of a change, item by item.
+    pub fn report(
+        context: &mut Context<'_>,
+        action: Action,
+        settled: &Settled,
+    ) -> Result<Conclusion> {
+        context.adopt_server_clock();
+        ItemReport::new(action, Stage::Result, settled).print(context)
+    }
+
+    fn listed(&self) -> &[Outcome] {
+        match &self.items {
+            Items::Listed(items) => items,
+            Items::Stored(_) => &[],
+        }
+    }
+
+    fn tally(&self) -> Tally {
+        match &self.items {
+            Items::Listed(items) => Tally::of(items),
+            Items::Stored(tally) => *tally,
+        }
+    }
+
+    fn check_flags(&self, context: &mut Context<'_>) -> Result<()> {
+        let unused = [
+            (self.flags.break_glass && self.needs_approver.is_none()).then_some("--break-glass"),
+            (self.flags.allow_unknown_schema && !self.action().changes_the_service())
+                .then_some("--allow-unknown-schema"),
+        ];
+        warn_of_unused(
+            context.console,
+            unused.into_iter().flatten(),
+            "on this command",
+        );
+
+        check_expected(self.tally().matched(), self.flags.expect)
+    }
+
+    fn check_revision(&self, context: &Context<'_>) -> Result<()> {
+        match context
+            .confirmed()
+            .and_then(|confirmed| confirmed.revision.as_ref())
+        {
+            Some(shown) if Some(shown) != self.revision.as_ref() => {
+                let named = self.request.named.join(", ");
+                Err(Error::conflict(format!(
+                    "{named} has changed since the preview; nothing was changed"
+                ))
+                .hint("run the command again to see its current state"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn waits_for_approver(&self) -> bool {
+        self.needs_approver == Some(true) && !self.flags.break_glass
+    }
+
+    /// Whether the real run can do without a prompt.
+    fn is_confirmed(&self, context: &Context<'_>) -> bool {
+        self.flags.yes
+            || self.tally().matched() == 0
+            || self.prompt != Prompt::Always && !context.console.interactive()
+    }
+
+    async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        context.adopt_server_clock();
+        let id = self.request.operation_id;
+        let action = self.action();
+        let ready = self.tally().pending;
+        let conclusion = match &self.items {
+            Items::Listed(items) => {
+                let settled = Settled {
+                    operation_id: id,
+                    outcomes: items.clone(),
+                };
+                ItemReport::new(action, Stage::Preview, &settled).print(context)?
+            }
+            Items::Stored(tally) => {
+                report::report_recorded(context, id, action.name(), *tally).await?;
+                Previewed::ready(ready).into()
+            }
+        };
+
+        if let Err(refusal) = &self.precondition {
+            context.console.note(&format!(
+                "{DRY}; the real run would be refused: {}",
+                refusal.with_causes()
+            ));
+            return Ok(conclusion);
+        }
+
+        let flags = if self.is_confirmed(context) {
+            Vec::new()
+        } else {
+            approval(context.console, ready, true)
+        };
+        let also = if self.waits_for_approver() {
+            &[approver::NEEDED][..]
+        } else {
+            &[]
+        };
+        Requirements {
+            ready,
+            ..Requirements::default()
+        }
+        .print(context.console, &flags, also);
+
+        Ok(conclusion)
+    }
+
+    /// Gets the approvals that the change needs. Fails with declined (5) if one is missing.
+    pub async fn approve(mut self, context: &mut Context<'_>) -> Result<Request> {
+        std::mem::replace(&mut self.precondition, Ok(()))?;
+        if self.waits_for_approver() {
+            self.store_plan(context).await?;
+            self.describe(context.console);
+            return Err(approver::missing(
+                self.request.operation_id,
+                self.action().name(),
+            ));
+        }
+
+        if self.prompt != Prompt::Never {
+            let action = self.action();
+            let tally = self.tally();
+            let question = Question {
+                action,
+                service: &self.service,
+                ready: tally.pending,
+                matched: tally.matched(),
+            };
+
+            agree(context, &question, self.is_confirmed(context), |console| {
+                self.describe(console)
+            })?;
+        }
+
+        if self.needs_approver == Some(true) {
+            self.store_plan(context).await?;
+            context
+                .store
+                .break_glass(&self.request, &bulk::by(&self.request))
+                .await?;
+        }
+
+        Ok(self.request)
+    }
+
+    fn describe(&self, console: &mut Console) {
+        self.listed()
+            .iter()
+            .for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
+    }
+
+    /// An approval, or its bypass, is recorded on a stored plan.
+    async fn store_plan(&self, context: &mut Context<'_>) -> Result<()> {
+        match self.items {
+            Items::Listed(_) => context.store.propose(&self.request).await.map(drop),
+            Items::Stored(_) => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Builds the outcomes of items.
+
+use serde_json::Value;
+
+use crate::domain::change::{ItemResult, Outcome, Planned, Tally};
+use crate::error::{Error, ExitStatus};
+use crate::store::Settled;
+
+pub(super) const SERVER_REFUSED: &str = "server-refused";
+
+pub fn done<F>(item: &Planned<F>, message: impl Into<String>, after: Value) -> Outcome {
+    Outcome {
+        named: item.named.to_string(),
+        target: item.target.clone(),
+        result: ItemResult::Done,
+        code: None,
+        message: message.into(),
+        warnings: item.warnings.clone(),
+        after,
+    }
+}
+
+/// The code of an item that was handed to the service, which does the rest by itself.
+pub const HANDED_OVER: &str = "handed-over";
+
+/// Marks the items that were handed to the service as pending, because for the operator they are
+/// not done yet.
+pub fn as_reported(settled: &Settled) -> Settled {
+    let mut reported = settled.clone();
+    let handed_over = |outcome: &&mut Outcome| outcome.code.as_deref() == Some(HANDED_OVER);
+    reported
+        .outcomes
+        .iter_mut()
+        .filter(handed_over)
+        .for_each(|outcome| outcome.result = ItemResult::Pending);
+    reported
+}
+
+/// The outcome of an item whose row was no longer in the expected state.
+pub fn moved<F>(item: &Planned<F>) -> Outcome {
+    Outcome {
+        result: ItemResult::Skipped,
+        code: Some("moved".to_owned()),
+        ..done(
+            item,
+            "the row changed in the meantime, so it was skipped",
+            Value::Null,
+        )
+    }
+}
+
+/// The outcome of an item with objections. Override flags are named only if they would help.
+pub fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outcome {
+    let objections = item.decisive(overrides);
+    let reasons: Vec<String> = objections
+        .iter()
+        .map(|objection| match objection.flag {
+            Some(flag) => format!("{} ({flag} overrides)", objection.message),
+            None => objection.message.clone(),
+        })
+        .collect();
+
+    let result = if item.target.is_some() {
+        ItemResult::Skipped
+    } else {
+        ItemResult::Failed
+    };
+
+    Outcome {
+        result,
+        code: objections
+            .first()
+            .map(|objection| objection.code.to_owned()),
+        ..done(item, reasons.join("; "), Value::Null)
+    }
+}
+
+pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
+    Outcome {
+        result: ItemResult::Failed,
+        code: Some(SERVER_REFUSED.to_owned()),
+        ..done(item, why.with_causes(), Value::Null)
+    }
+}
+
+/// The outcome of an argument that is not an id.
+pub fn malformed(word: &str) -> Outcome {
+    Outcome {
+        code: Some("malformed-id".to_owned()),
+        ..Outcome::new(word, ItemResult::Failed, "not a valid id")
+    }
+}
+
+/// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
+pub fn status(tally: Tally) -> ExitStatus {
+    match (tally.done, tally.matched()) {
+        (done, matched) if done == matched => ExitStatus::Ok,
+        (0, _) => ExitStatus::Conflict,
+        _ => ExitStatus::Partial,
+    }
+}

@@ -1,0 +1,244 @@
+//! Stores a change as a plan, and applies it in chunks.
+
+use serde_json::json;
+
+use super::Change;
+use super::confirmation::Consent;
+use crate::changes::consent::approver;
+use crate::changes::engine::assessment::{self, Assessment, JudgeOptions};
+use crate::changes::engine::bulk::{self, PlanOptions};
+use crate::changes::engine::trial::Trial;
+use crate::changes::report::{self, ItemReport, Stage};
+use crate::domain::change::Tally;
+use crate::domain::conclusion::Conclusion;
+use crate::error::{Error, Result};
+use crate::flags::recorded;
+use crate::output::terminal::Progress;
+use crate::session::context::Context;
+use crate::store::operator::bulk::{Plan, choose_canary, drop_members, keep_judgement};
+use crate::store::{AuditedTx, Begun, Mode, Next, Unfinished};
+
+pub(super) const RESERVED_LATER: &str =
+    "the dead letters will be held once the plan is approved and applied";
+
+/// What the operator is asked to approve.
+#[derive(Default)]
+pub(super) struct Proposal {
+    pub service: String,
+    /// `None` if nobody would see it.
+    pub assessment: Option<Assessment>,
+}
+
+pub(super) struct StoredPlan {
+    pub plan: Plan,
+    pub proposal: Proposal,
+}
+
+impl StoredPlan {
+    pub fn of(begun: Begun<Proposal>) -> Result<Self> {
+        match begun {
+            Begun::Planned(plan, proposal) => Ok(Self { plan, proposal }),
+            Begun::NeedsApprover(refusal) => Err(refusal),
+            Begun::Done(_) | Begun::Left(_) => Err(Error::bug("a plan was not saved")),
+        }
+    }
+}
+
+impl Change<'_> {
+    pub(super) async fn apply_as_plan(
+        &self,
+        context: &mut Context<'_>,
+        consent: Option<&Consent>,
+    ) -> Result<Conclusion> {
+        let overrides = consent.map_or_else(
+            || self.verb.overrides(),
+            |consent| consent.overrides.clone(),
+        );
+        let plan = self
+            .store_plan(context, &overrides, &Trial::default())
+            .await?;
+
+        self.apply_plan(context, &plan, consent).await
+    }
+
+    /// Freezes the members as a plan. A dry run rolls it back.
+    pub(super) async fn store_plan(
+        &self,
+        context: &mut Context<'_>,
+        overrides: &[&'static str],
+        trial: &Trial,
+    ) -> Result<StoredPlan> {
+        let progress = self.progress(context);
+        let plan = async |tx: &mut AuditedTx<'_>| {
+            let count = self.select_expected(tx).await?;
+            let options = JudgeOptions {
+                overrides,
+                trial,
+                asked: false,
+            };
+
+            self.propose(tx, count, &options, &progress)
+                .await
+                .map(Next::Keep)
+        };
+
+        let mode = if self.flags.dry_run {
+            Mode::DryRun
+        } else {
+            Mode::Apply
+        };
+        StoredPlan::of(context.store.operate(&self.request, mode, plan).await?)
+    }
+
+    /// Assesses the `count` selected members, and records the options from which the verb can be
+    /// rebuilt.
+    pub(super) async fn propose(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        count: u64,
+        options: &JudgeOptions<'_>,
+        progress: &Progress,
+    ) -> Result<Proposal> {
+        let service = tx.capabilities().service.clone();
+        // Chunks know nothing of the preview, so what it showed as refused must stay out of the
+        // plan.
+        if let Some(confirmed) = &self.confirmed {
+            self.left_out
+                .set(drop_members(tx, &confirmed.refused).await?);
+        }
+
+        let count = count - self.left_out.get();
+        if self.applies_now && count == 0 {
+            return Ok(Proposal {
+                service,
+                assessment: None,
+            });
+        }
+
+        self.require_canary_choice(count)?;
+        let canary = match self.pace.canary {
+            Some(count) => choose_canary(tx, count).await?,
+            None => 0,
+        };
+
+        // With `--yes` nothing is shown, so the items are judged only as a baseline for
+        // `--max-drift`.
+        let assessment = if !self.applies_now || self.pace.measures_drift() || !self.flags.yes {
+            let members = &self.chosen.members;
+            let assessment =
+                Assessment::of_members(tx, self.verb, members, canary, options, progress).await?;
+            keep_judgement(
+                tx,
+                assessment.judged.cast_signed(),
+                assessment.ready().cast_signed(),
+            )
+            .await?;
+            Some(assessment)
+        } else {
+            assessment::resolve(tx, self.verb).await?;
+            None
+        };
+
+        let warnings = assessment
+            .iter()
+            .flat_map(|assessment| assessment.warning_lines(true))
+            .collect();
+        tx.resolve_parameters(recorded::merge([
+            self.verb.parameters(),
+            json!(PlanOptions {
+                reserve: self.bulk.reserve,
+                warnings
+            }),
+            json!({"overrides": options.overrides, "pace": self.pace.parameters()}),
+        ]));
+
+        Ok(Proposal {
+            service,
+            assessment,
+        })
+    }
+
+    /// Applies a stored plan once it has the approvals that it needs. Without `consent`, the
+    /// operator is asked first.
+    pub(super) async fn apply_plan(
+        &self,
+        context: &mut Context<'_>,
+        StoredPlan { plan, proposal }: &StoredPlan,
+        consent: Option<&Consent>,
+    ) -> Result<Conclusion> {
+        context.adopt_server_clock();
+        let request = &self.request;
+        let by = bulk::by(&self.request);
+
+        if plan.members == 0 {
+            let consent = Consent {
+                overrides: self.verb.overrides(),
+                ..Consent::default()
+            };
+            return self.report(context, &self.settled(Vec::new()), &consent);
+        }
+
+        if plan.awaits && !self.flags.break_glass {
+            self.report_waiting(context, plan, consent).await?;
+            return Err(approver::missing(
+                request.operation_id,
+                self.action().name(),
+            ));
+        }
+
+        context
+            .store
+            .progress()
+            .under_way(Some(Unfinished::Items(request.operation_id)));
+
+        if consent.is_none()
+            && let Err(declined) = self.ask(context, proposal)
+        {
+            context.store.cancel_operation(request, &by).await?;
+            return Err(declined);
+        }
+
+        if plan.awaits {
+            context.store.break_glass(request, &by).await?;
+        }
+        if self.bulk.reserve {
+            bulk::reserve(context, request).await?;
+        }
+
+        bulk::apply(context, self.verb, request, self.bulk.chunk, self.pace).await
+    }
+
+    async fn report_waiting(
+        &self,
+        context: &mut Context<'_>,
+        plan: &Plan,
+        consent: Option<&Consent>,
+    ) -> Result<()> {
+        if self.bulk.reserve {
+            context.console.note(RESERVED_LATER);
+        }
+        let Some((ids, consent)) = self.named.zip(consent) else {
+            let tally = Tally {
+                pending: plan.members.unsigned_abs(),
+                ..Tally::default()
+            };
+
+            return report::report_recorded(
+                context,
+                self.request.operation_id,
+                self.action().name(),
+                tally,
+            )
+            .await;
+        };
+
+        let waiting = self.settled(ids.iter().map(approver::waiting).collect());
+        let report = ItemReport::new(self.action(), Stage::Result, &waiting);
+        ItemReport {
+            overrides: &consent.overrides,
+            ..report
+        }
+        .print(context)
+        .map(drop)
+    }
+}

@@ -1,0 +1,221 @@
+//! `--dry-run` and `--plan-only`: what a change would do and what it would need.
+
+use super::Change;
+use super::confirmation::Consent;
+use super::direct::Glass;
+use super::plan::{RESERVED_LATER, StoredPlan};
+use crate::changes::consent::approver;
+use crate::changes::consent::requirements::{DRY, approval, has_implied_count};
+use crate::changes::engine::assessment::Assessment;
+use crate::changes::engine::bulk;
+use crate::changes::engine::locks::OnLocked;
+use crate::changes::engine::trial::{self, Trial};
+use crate::changes::report::Preview;
+use crate::domain::conclusion::Conclusion;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::bulk::{Claim, choose, take_all};
+use crate::store::{AuditedTx, Begun, Mode, Next};
+
+impl Change<'_> {
+    pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let dry_run = self.flags.dry_run;
+        let overrides = self.verb.overrides();
+        let trial = if dry_run && !context.is_requester() {
+            self.try_out(context).await?
+        } else {
+            Trial::default()
+        };
+        let (plan, proposal) = match self.named {
+            Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
+            None if context.is_requester() => (None, self.assess_matches(context).await?.0),
+            None => match self.store_plan(context, &overrides, &trial).await {
+                Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
+                Err(error) if dry_run && cannot_write_plan(&error) => {
+                    return self.count(context, error).await;
+                }
+                Err(error) => return Err(error),
+            },
+        };
+
+        context.adopt_server_clock();
+        let assessment = proposal
+            .assessment
+            .ok_or_else(|| Error::bug("a preview has no assessment"))?;
+        let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
+        let kept = self.bulk.plan_only && assessment.members > 0;
+        if kept && self.bulk.reserve {
+            if awaits {
+                context.console.note(RESERVED_LATER)
+            } else {
+                bulk::reserve(context, &self.request).await?
+            }
+        }
+
+        let preview = Preview {
+            action: self.action(),
+            assessment: &assessment,
+            named: self.named.is_some(),
+            overrides: &overrides,
+            digest: plan.as_ref().map(|plan| plan.digest.as_str()),
+            kept: kept.then_some(self.request.operation_id),
+        };
+        let conclusion = preview.print(context)?;
+
+        if kept {
+            self.print_how_to_apply(context, awaits);
+        } else {
+            trial.print_why_plan_only(context.console);
+            self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
+        }
+
+        if context.is_requester() {
+            context.console.note(
+                "Requesters can't do a trial run. The runner decides whether the change needs \
+                 approval.",
+            );
+        }
+
+        Ok(conclusion)
+    }
+
+    fn print_how_to_apply(&self, context: &mut Context<'_>, awaits: bool) {
+        let operation = self.request.operation_id;
+        let next = if awaits {
+            format!(
+                "Someone with a different database role must approve it: {}",
+                command!("operation approve {operation}")
+            )
+        } else {
+            format!("Apply it with {}", command!("operation apply {operation}"))
+        };
+
+        context
+            .console
+            .note(&format!("The plan was saved but not applied yet. {next}"));
+    }
+
+    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would
+    /// follow it.
+    async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
+        let first = self.try_once(context, Glass::Intact).await;
+        if !matches!(first, Ok(Begun::NeedsApprover(_))) {
+            return Trial::of(first);
+        }
+        let mut trial = Trial::of(self.try_once(context, Glass::Broken).await)?;
+        trial.needs_approver = true;
+        Ok(trial)
+    }
+
+    async fn try_once(
+        &self,
+        context: &mut Context<'_>,
+        glass: Glass,
+    ) -> Result<Begun<trial::NotTried>> {
+        let consent = Consent {
+            overrides: self.verb.overrides(),
+            ..Consent::default()
+        };
+        let attempt = async |tx: &mut AuditedTx<'_>| {
+            let count = match self.named {
+                Some(ids) => ids.len() as u64,
+                None => choose(tx, &self.chosen.members, self.action()).await?,
+            };
+            if count > trial::ITEMS as u64 {
+                return Ok(Next::Leave(trial::NotTried::TooMany));
+            }
+
+            let (claims, on_locked) = match self.named {
+                Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
+                None => (take_all(tx).await?, OnLocked::Defer),
+            };
+            self.change_claims(tx, claims, on_locked, &consent, glass)
+                .await
+        };
+
+        context
+            .store
+            .operate(&self.request, Mode::DryRun, attempt)
+            .await
+    }
+
+    /// Prints what the real run would need.
+    fn print_requirements(
+        &self,
+        context: &mut Context<'_>,
+        assessment: &Assessment,
+        awaits: bool,
+        trial: &Trial,
+    ) {
+        let count = assessment.members;
+        let counted = has_implied_count(self.verb.action())
+            || self.flags.expect.is_some()
+            || self.bulk.max_items.is_some();
+        let mut approval = approval(context.console, count, counted);
+        approval.retain(|flag| flag != "--yes" || !self.flags.yes);
+
+        if self.production
+            && self
+                .bulk
+                .pace
+                .require_canary_choice(self.verb.action(), &self.pace, count)
+                .is_err()
+        {
+            approval.push("--canary 50 or --no-canary".to_owned());
+        }
+
+        let also = if awaits && !self.flags.break_glass {
+            &[approver::NEEDED][..]
+        } else {
+            &[]
+        };
+        trial.conclude(context.console, &assessment.requirements(), &approval, also);
+    }
+
+    /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot
+    /// write the members of a plan.
+    async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<Conclusion> {
+        let counted = context
+            .store
+            .read(async |tx| Assessment::counted(tx, &self.chosen.members).await)
+            .await?;
+        let Some(assessment) = counted else {
+            return Err(refusal);
+        };
+
+        context.adopt_server_clock();
+        self.check_matches(assessment.members, true)?;
+        let cause = refusal.with_causes();
+        context.console.note(&format!(
+            "this dry run shows only read-only counts, because creating the plan failed: {cause}"
+        ));
+
+        for hint in refusal.hints() {
+            context.console.note(&format!("  hint: {hint}"));
+        }
+
+        let action = self.action();
+        let overrides = &self.verb.overrides();
+        let preview = Preview {
+            action,
+            assessment: &assessment,
+            named: false,
+            overrides,
+            digest: None,
+            kept: None,
+        };
+        let conclusion = preview.print(context)?;
+        context
+            .console
+            .note(&format!("{DRY}; the real run would be refused: {refusal}"));
+
+        Ok(conclusion)
+    }
+}
+
+/// Whether a plan could not be written because a privilege or our schema is missing, or the server
+/// is read-only.
+fn cannot_write_plan(error: &Error) -> bool {
+    matches!(error.status(), ExitStatus::Forbidden | ExitStatus::Schema)
+}

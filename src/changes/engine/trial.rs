@@ -1,0 +1,117 @@
+//! A dry run makes the real change and rolls it back, because nothing else shows how the server
+//! would respond.
+
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
+use crate::changes::consent::requirements::{DRY, Requirements};
+use crate::domain::change::Outcome;
+use crate::error::{Error, ExitStatus, Result};
+use crate::output::terminal::Console;
+use crate::store::Begun;
+
+/// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must
+/// stay small.
+pub(super) const ITEMS: usize = 500;
+
+/// Why a change was not tried.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum NotTried {
+    #[default]
+    RowsLocked,
+    TooMany,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Trial {
+    /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
+    outcomes: BTreeMap<String, Outcome>,
+    not_tried: Option<NotTried>,
+    /// Why the change would be refused as a whole.
+    refusal: Option<Error>,
+    /// Whether the change needs approval.
+    pub needs_approver: bool,
+}
+
+impl Trial {
+    /// Takes the result of an attempt that was rolled back. Fails only if its error would also
+    /// prevent a plan.
+    pub fn of(attempt: Result<Begun<NotTried>>) -> Result<Self> {
+        let trial = Self::default();
+        match attempt {
+            Ok(Begun::Done(settled)) => {
+                let by_id = settled
+                    .outcomes
+                    .into_iter()
+                    .map(|outcome| (outcome.named.clone(), outcome));
+
+                Ok(Self {
+                    outcomes: by_id.collect(),
+                    ..trial
+                })
+            }
+            Ok(Begun::Left(why) | Begun::Planned(_, why)) => Ok(Self {
+                not_tried: Some(why),
+                ..trial
+            }),
+            Ok(Begun::NeedsApprover(refusal)) => Err(refusal),
+            // A plan can still be made after these errors, including a lock conflict.
+            Err(error)
+                if matches!(
+                    error.status(),
+                    ExitStatus::Schema | ExitStatus::Forbidden | ExitStatus::Conflict
+                ) =>
+            {
+                Ok(Self {
+                    refusal: Some(error),
+                    ..trial
+                })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    pub fn outcome(&self, named: Uuid) -> Option<&Outcome> {
+        self.outcomes.get(&named.to_string())
+    }
+
+    /// Explains why only the plan is shown, if the trial was skipped or failed.
+    pub fn print_why_plan_only(&self, console: &mut Console) {
+        if let Some(why) = self.not_tried {
+            let why = match why {
+                NotTried::RowsLocked => "some rows are locked by other sessions",
+                NotTried::TooMany => "a trial run on this many rows would block the workers",
+            };
+            console.note(&format!("this dry run shows only the plan: {why}"));
+        }
+
+        if let Some(error) = &self.refusal {
+            let cause = error.with_causes();
+            console.note(&format!(
+                "this dry run shows only the plan, because the trial run failed: {cause}"
+            ));
+            for hint in error.hints() {
+                console.note(&format!("  hint: {hint}"));
+            }
+        }
+    }
+
+    /// Prints what the real run would need (see [`Requirements::print`]), or that it would be
+    /// refused.
+    pub fn conclude(
+        &self,
+        console: &mut Console,
+        requirements: &Requirements,
+        approval: &[String],
+        also: &[&str],
+    ) {
+        match &self.refusal {
+            Some(refusal) => {
+                requirements.print_override_flags(console);
+                console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
+            }
+            None => requirements.print(console, approval, also),
+        }
+    }
+}

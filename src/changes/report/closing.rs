@@ -1,0 +1,105 @@
+//! The closing lines of a change: what happened, how to follow it, and how to undo it.
+
+use uuid::Uuid;
+
+use crate::changes::engine::bulk::pace::lets_run;
+use crate::changes::engine::outcome::HANDED_OVER;
+use crate::domain::change::{Action, NOT_FOUND, Tally};
+use crate::invocation::suggest::command;
+use crate::output::terminal::Console;
+
+/// Parts of the totals that are reported separately.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Subtotals {
+    /// Failed items whose id names nothing. They do not count as matches.
+    pub not_found: u64,
+    /// Pending items that the service will finish.
+    pub handed_over: u64,
+}
+
+impl Subtotals {
+    /// Adds up pairs of item code and count.
+    pub fn of<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
+        codes.fold(Self::default(), |mut subtotals, (code, count)| {
+            match code {
+                Some(NOT_FOUND) => subtotals.not_found += count,
+                Some(HANDED_OVER) => subtotals.handed_over += count,
+                _ => {}
+            }
+            subtotals
+        })
+    }
+}
+
+/// `message report` is suggested for up to this many messages.
+const FEW: u64 = 10;
+
+/// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
+pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
+    let past = action.parse().map_or("done", Action::past);
+    let Tally {
+        done,
+        skipped,
+        failed,
+        pending,
+    } = tally;
+
+    // The two sets of counts can disagree, because the operation may advance between the reads.
+    let handed_over = if preview {
+        0
+    } else {
+        subtotals.handed_over.min(pending)
+    };
+    let not_found = subtotals.not_found.min(failed);
+    let pending_is = if preview {
+        format!("would be {past}")
+    } else {
+        "left to do".to_owned()
+    };
+    let counts = [
+        (done, past),
+        (handed_over, "handed to the service"),
+        (pending - handed_over, pending_is.as_str()),
+        (skipped, "skipped"),
+        (failed - not_found, "failed"),
+        (not_found, "not found"),
+    ];
+
+    let counts = counts
+        .iter()
+        .enumerate()
+        .filter(|&(nth, (count, _))| *count > 0 || (nth == 0 && !preview));
+    let counts: String = counts
+        .map(|(_, (count, what))| format!(", {count} {what}"))
+        .collect();
+
+    format!("{action}: {} matched{counts}", tally.matched() - not_found)
+}
+
+/// Suggests commands to check the change and to undo it. An operation with pending items cannot be
+/// undone.
+pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: Tally) {
+    if tally.done == 0 {
+        return;
+    }
+
+    let (label, look) = match action {
+        action if lets_run(action) => ("follow:", command!("operation watch {operation}")),
+        Action::Promote if tally.done <= FEW => ("report:", command!("message report {operation}")),
+        Action::Hold => ("list:  ", command!("dlq list --status held")),
+        Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
+            ("follow:", command!("dlq due"))
+        }
+        _ => ("audit: ", command!("audit show {operation}")),
+    };
+    console.note(&format!("{label} {}", look.line()));
+
+    let back = match action {
+        Action::Purge => command!("dlq restore {operation}"),
+        action if action.can_be_undone() => command!("undo {operation}"),
+        _ => return,
+    };
+    if tally.pending == 0 {
+        console.note(&format!("undo:   {}", back.line()));
+    }
+}

@@ -1,0 +1,81 @@
+//! Describes an item by its type and error, which is how the person on call recognizes it.
+
+use crate::base::text::{escape_terminal, first_line, truncate_width};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::signature::{ErrorSignature, normalized, signature};
+use crate::domain::work_row::WorkRow;
+use crate::output::format::{short_error, short_type};
+
+const ERROR_WIDTH: usize = 60;
+
+/// A message, or the work of a projection.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Subject {
+    /// The message type, or the name of the projection.
+    pub name: String,
+    pub error: Option<String>,
+}
+
+impl Subject {
+    /// The error is passed separately, because most queries for dead letters do not fetch it.
+    pub fn of_letter(letter: &DeadLetter, error: Option<String>) -> Self {
+        let name = letter
+            .perspective_name
+            .as_ref()
+            .unwrap_or(&letter.message_type);
+
+        Self {
+            name: name.clone(),
+            error,
+        }
+    }
+
+    pub fn of_row(row: &WorkRow) -> Self {
+        let name = row.perspective_name.as_ref().or(row.message_type.as_ref());
+        Self {
+            name: name.cloned().unwrap_or_default(),
+            error: row.error.clone(),
+        }
+    }
+
+    /// The type without namespace and assembly, and the first line of the error.
+    pub fn describe(&self) -> String {
+        let name = short_type(&self.name);
+        let error =
+            escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
+        let error = truncate_width(short_error(&error), ERROR_WIDTH);
+        let parts = [escape_terminal(name).into_owned(), error.into_owned()];
+        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        parts.join(", ")
+    }
+
+    /// The signature of the error and its normalized text.
+    pub fn signature(&self) -> Option<(ErrorSignature, String)> {
+        let error = self.error.as_deref()?;
+        Some((signature(error)?, normalized(error)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
+        let of = |name: &str, error: Option<&str>| {
+            Subject {
+                name: name.to_owned(),
+                error: error.map(str::to_owned),
+            }
+            .describe()
+        };
+
+        let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
+        assert_eq!(
+            of("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),
+            "OrderPlaced, TimeoutException: no answer"
+        );
+        assert_eq!(of("OrderPlaced", None), "OrderPlaced");
+        assert_eq!(of("", None), "");
+    }
+}

@@ -1,0 +1,89 @@
+//! The rules of `dlq give-up`.
+
+use uuid::Uuid;
+
+use super::Author;
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::{handover, other_incarnations};
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::operator::bulk::Members;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::{AuditedTx, ReadTx};
+
+pub fn giving_up(author: Author) -> impl Verb {
+    GivingUp { author }
+}
+
+struct GivingUp {
+    author: Author,
+}
+
+impl Verb for GivingUp {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::GiveUp
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected.without([NoOp::Recovered, NoOp::GivenUpByOperator])
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = dead_letters::find(tx, ids, false).await?;
+        handover::warn(tx, &mut planned).await?;
+        other_incarnations::warn(tx, &mut planned).await?;
+
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+
+            // An operator may still give up a dead letter that the service gave up. Doing so also
+            // keeps the service's campaigns away from it.
+            if letter.recovery_status == RecoveryStatus::GIVEN_UP
+                && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
+            {
+                item.objections
+                    .push(Objection::new("given-up", "it has already been given up"));
+            }
+
+            item.effect = "given up; its message will not be retried".to_owned();
+        }
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let disposition = Disposition::MARK_PERMANENTLY_FAILED;
+        dead_letters::decide(
+            tx,
+            items,
+            Decision::GiveUp,
+            disposition,
+            &self.author,
+            |_| None,
+        )
+        .await
+    }
+}

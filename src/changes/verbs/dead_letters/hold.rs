@@ -1,0 +1,162 @@
+//! The rules of `dlq hold`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{Author, DispositionGuard};
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::guards::other_incarnations;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::no_op::NoOp;
+use crate::domain::replay::earlier::Requeue;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::operator::bulk::{Members, reserved};
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct HoldOptions {
+    #[serde(default)]
+    pub until_deploy: bool,
+}
+
+pub struct Holding {
+    pub options: HoldOptions,
+    pub guard: DispositionGuard,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Holding {
+    fn disposition(&self) -> Disposition {
+        if self.options.until_deploy {
+            Disposition::NONE
+        } else {
+            Disposition::HOLD_INDEFINITELY
+        }
+    }
+}
+
+impl Verb for Holding {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Hold
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        [self.guard.given(), self.handover.given()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self.options)
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        let held = if self.options.until_deploy {
+            NoOp::HeldByService
+        } else {
+            NoOp::HeldByOperator
+        };
+
+        selected
+            .without(NoOp::closed(self.guard.override_disposition))
+            .without([held])
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let stays_held = tx.capabilities().recovery().sweep_keeps_held;
+        let mut planned = dead_letters::find(tx, ids, false).await?;
+        other_incarnations::warn(tx, &mut planned).await?;
+
+        let held = |letter: &DeadLetter| {
+            letter.recovery_status == RecoveryStatus::HELD
+                && letter.disposition == self.disposition()
+        };
+        let letters = planned
+            .iter()
+            .filter_map(|item| Some(&item.facts.as_ref()?.letter));
+        let all_held: Vec<Uuid> = letters
+            .filter(|letter| held(letter))
+            .map(|letter| letter.dead_letter_id)
+            .collect();
+        let reserved = reserved(tx, &all_held).await?;
+
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            item.objections.extend(dead_letters::given_up(letter));
+
+            if held(letter) && !reserved.contains(&letter.dead_letter_id) {
+                item.objections
+                    .push(Objection::new("held", "it is already held"));
+            }
+
+            item.effect = match (self.options.until_deploy, stays_held) {
+                (false, _) => "held until an operator decides, even after a deploy",
+                (true, false) => {
+                    "held until the next deploy, when the service recovers it automatically"
+                }
+                (true, true) => "held; the service will not recover it, even after a deploy",
+            }
+            .to_owned();
+
+            if self.options.until_deploy && stays_held {
+                item.warnings.push(
+                    "this service doesn't release held dead letters on deploy, so it stays held \
+                     until an operator or one of the service's canary campaigns releases it"
+                        .to_owned(),
+                );
+            }
+        }
+
+        // A deploy or a campaign ends such a hold without any checks, so run them now.
+        if self.options.until_deploy {
+            self.handover
+                .check(tx, &mut planned, Requeue::AtNextScan)
+                .await?;
+
+            if !stays_held {
+                handover::warn_of_consequences(
+                    tx.capabilities().recovery(),
+                    &mut planned,
+                    RecoveryAttempts::Kept,
+                );
+            }
+        } else {
+            handover::warn(tx, &mut planned).await?;
+        }
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        dead_letters::decide(
+            tx,
+            items,
+            Decision::Hold,
+            self.disposition(),
+            &self.author,
+            |_| None,
+        )
+        .await
+    }
+}

@@ -1,0 +1,450 @@
+//! Code shared by the verbs that decide about dead letters: finding and locking them, common
+//! guards, and applying a decision.
+
+pub mod give_up;
+pub mod hold;
+pub mod note;
+pub mod purge;
+pub mod release_cohort;
+pub mod restore;
+pub mod retry_by_service;
+pub mod sweep;
+pub mod unhold;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::json;
+use uuid::Uuid;
+
+use self::release_cohort::CohortOptions;
+use crate::base::instant::Instant;
+use crate::changes::{self, Locks, done, moved};
+use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::other_id::{OtherId, nowhere};
+use crate::domain::replay::choice::replay_table;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tables::{WorkTable, table_name};
+use crate::error::Result;
+use crate::flags::reason::ChangeFlags;
+use crate::flags::recorded::overrides;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::operator::images;
+use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
+use crate::store::service::messages::other_ids;
+use crate::store::service::writes::dispositions::{self, Decision, Entry, LetterState};
+use crate::store::service::writes::{campaigns, result_check};
+use crate::store::{AuditedTx, ReadTx};
+
+/// The flag that includes dead letters given up by an operator or by the service.
+pub const OVERRIDE_DISPOSITION: &str = "--override-disposition";
+
+overrides! {
+    // For verbs that can reverse a final decision.
+    #[command(next_help_heading = "Guards")]
+    pub struct DispositionGuard {
+        /// Include dead letters that were given up
+        override_disposition = "override-disposition",
+    }
+}
+
+/// Who decides, and the line for the notes of the dead letters.
+pub struct Author {
+    actor: String,
+    text: String,
+}
+
+impl Author {
+    /// Uses the action and its reason as the line. Fails if no reason was given.
+    pub fn of(context: &Context<'_>, action: Action, flags: &ChangeFlags) -> Result<Self> {
+        let reason = changes::reason(context, flags)?;
+        let ticket = reason
+            .ticket
+            .map(|ticket| format!(" [{ticket}]"))
+            .unwrap_or_default();
+
+        Self::with_text(
+            context,
+            format!("{}: {}{ticket}", action.name(), reason.reason),
+        )
+    }
+
+    /// Uses `text` as the line.
+    pub fn with_text(context: &Context<'_>, text: String) -> Result<Self> {
+        Ok(Self {
+            actor: context.actor()?.name,
+            text,
+        })
+    }
+
+    pub fn entry(&self) -> Entry<'_> {
+        Entry {
+            actor: &self.actor,
+            text: &self.text,
+        }
+    }
+}
+
+/// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead
+/// letter.
+///
+/// Unless `recovered` is set, a dead letter gets an objection if it was recovered or its message is
+/// back in a work table.
+pub async fn find(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    recovered: bool,
+) -> Result<Vec<Planned<ResolvedLetter>>> {
+    let mut found = dead_letters::named(tx, ids).await?;
+    let missing: Vec<Uuid> = ids
+        .iter()
+        .copied()
+        .filter(|id| !found.contains_key(id))
+        .collect();
+    let others = other_ids::find(tx, &missing).await?;
+    let mut seen = BTreeSet::new();
+    let mut planned = Vec::with_capacity(ids.len());
+
+    for &id in ids {
+        let mut item = match found.remove(&id) {
+            Some(named) => choose(id, named, tx.capabilities().recovery()),
+            None => Planned::unknown(id, not_found(id, others.get(&id))),
+        };
+
+        if let Some(letter) = item.facts.as_ref().map(|found| &found.letter) {
+            if !seen.insert(letter.dead_letter_id) {
+                let message = format!("dead letter {} is specified twice", letter.dead_letter_id);
+                item.objections.push(Objection::new("duplicate", message));
+            }
+
+            if is_recovered(letter) && !recovered {
+                item.objections
+                    .push(Objection::new("recovered", "it has already been recovered"));
+            }
+        }
+        planned.push(item);
+    }
+
+    if !recovered {
+        object_to_linked(tx, &mut planned).await?;
+    }
+
+    Ok(planned)
+}
+
+/// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The
+/// service would run the message anyway, and would lose the link that it needs to mark the dead
+/// letter as recovered (facts §6.31).
+async fn object_to_linked(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<ResolvedLetter>],
+) -> Result<()> {
+    let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
+    let back = dead_letters::requeued_before(tx, &ids).await?;
+    for item in planned {
+        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else {
+            continue;
+        };
+
+        if back.get(&letter.dead_letter_id) == Some(&true) {
+            let table = replay_table(letter).map_or("work table", WorkTable::name);
+            let message = format!(
+                "its message is back in the {table} and will run from there; use {} to dead-letter \
+                 it again",
+                command!("promote {}", letter.source_id)
+            );
+            item.objections.push(Objection::new("in-queue", message));
+        }
+    }
+
+    Ok(())
+}
+
+fn not_found(id: Uuid, other: Option<&OtherId>) -> String {
+    match other {
+        Some(other) => format!("no dead letter has this id: {}", other.sentence(id, "")),
+        None => nowhere(id),
+    }
+}
+
+fn is_recovered(letter: &DeadLetter) -> bool {
+    letter.recovered_at.is_some() || letter.recovery_status == RecoveryStatus::RECOVERED
+}
+
+/// Drops dead letters that the service holds only because a newer one arrived (facts §6.32).
+///
+/// A message id never refers to those. `found` must be sorted newest first.
+fn leave_out_settled(found: &mut Vec<ResolvedLetter>) {
+    let mut newer = BTreeSet::new();
+    found.retain(|found| {
+        let letter = &found.letter;
+        let is_newest = newer.insert(letter.source_table.clone());
+        let held = letter.recovery_status == RecoveryStatus::HELD;
+        is_newest || !held || letter.disposition != Disposition::HOLD_INDEFINITELY
+    });
+}
+
+/// Picks the dead letter with this id, or else the message's only unrecovered one. If all are
+/// recovered, it picks the newest.
+fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<ResolvedLetter> {
+    if let Some(odd) = named.unreadable.first() {
+        // Refuse even if there are others, because the unreadable one may be the one that is meant.
+        return unreadable(id, odd);
+    }
+
+    let mut found = named.found;
+    if recovery.follows_message {
+        leave_out_settled(&mut found);
+    }
+
+    let open: Vec<&DeadLetter> = found
+        .iter()
+        .map(|found| &found.letter)
+        .filter(|letter| !is_recovered(letter))
+        .collect();
+    let candidates: Vec<String> = open
+        .iter()
+        .map(|letter| {
+            let table = table_name(&letter.source_table);
+            let status = letter.recovery_status;
+            format!("{} ({table}, {status})", letter.dead_letter_id)
+        })
+        .collect();
+
+    let open = open.first().map(|letter| letter.dead_letter_id);
+    if candidates.len() > 1 {
+        let candidates = candidates.join(", ");
+        return Planned::ambiguous(
+            id,
+            format!("the message has several dead letters; specify one of: {candidates}"),
+        );
+    }
+
+    let position = found
+        .iter()
+        .position(|found| Some(found.letter.dead_letter_id) == open)
+        .unwrap_or(0);
+    let chosen = found.swap_remove(position);
+    let letter = &chosen.letter;
+
+    Planned {
+        named: id,
+        target: Some(Target {
+            source_table: table_name(&letter.source_table),
+            message_id: letter.source_id,
+            dead_letter_id: Some(letter.dead_letter_id),
+            stream_id: letter.stream_id,
+        }),
+        objections: Vec::new(),
+        warnings: Vec::new(),
+        effect: String::new(),
+        facts: Some(chosen),
+    }
+}
+
+/// Refuses an id that matches an unreadable dead letter.
+pub fn unreadable<F>(named: Uuid, odd: &UnreadableLetter) -> Planned<F> {
+    let target = Target {
+        source_table: table_name(&odd.source_table),
+        message_id: odd.source_id,
+        dead_letter_id: Some(odd.dead_letter_id),
+        stream_id: None,
+    };
+    Planned::unreadable(named, target, &odd.why)
+}
+
+/// Locks the dead letters that [`find`] would choose. Waits for a single one, but skips busy rows
+/// if there are several.
+pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<Locks> {
+    let mut named = dead_letters::named(tx, ids).await?;
+    let recovery = tx.capabilities().recovery();
+    let locate = |&id: &Uuid| match named.remove(&id) {
+        Some(named) => choose(id, named, recovery),
+        None => Planned::unknown(id, nowhere(id)),
+    };
+    let found: Vec<Planned<ResolvedLetter>> = ids.iter().map(locate).collect();
+    let letters: Vec<Uuid> = found.iter().filter_map(dead_letter_id).collect();
+    let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
+    let is_locked = |item: &&Planned<ResolvedLetter>| {
+        dead_letter_id(item).is_some_and(|id| locked.contains(&id))
+    };
+    let rows = found
+        .iter()
+        .filter(is_locked)
+        .map(|item| item.named)
+        .collect();
+
+    Ok(Locks::new(rows, found))
+}
+
+pub(super) fn dead_letter_id<F>(item: &Planned<F>) -> Option<Uuid> {
+    item.target
+        .as_ref()
+        .and_then(|target| target.dead_letter_id)
+}
+
+/// Objects if an operator or the service has given the dead letter up.
+pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
+    let operator = letter.disposition == Disposition::MARK_PERMANENTLY_FAILED;
+    (operator || letter.recovery_status == RecoveryStatus::GIVEN_UP).then(|| {
+        let who = if operator {
+            "it was given up by an operator"
+        } else {
+            "it was given up by the service"
+        };
+        Objection::unless(OVERRIDE_DISPOSITION, "given-up", who)
+    })
+}
+
+/// Records the before-images, applies a decision, and returns the outcomes.
+///
+/// `next_at` gives the time, if any, at which the service should recover each dead letter.
+pub async fn decide<F: AsRef<ResolvedLetter>>(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<F>)],
+    decision: Decision,
+    disposition: Disposition,
+    author: &Author,
+    next_at: impl Fn(&F) -> Option<Instant>,
+) -> Result<Vec<Outcome>> {
+    record_before(tx, items).await?;
+    let letters: Vec<(&DeadLetter, Option<Instant>)> = items
+        .iter()
+        .filter_map(|(_, item)| item.facts.as_ref())
+        .map(|facts| (&facts.as_ref().letter, next_at(facts)))
+        .collect();
+    let changed = dispositions::decide(tx, decision, &letters, disposition, author.entry()).await?;
+    let status = match decision {
+        Decision::Hold => RecoveryStatus::HELD,
+        Decision::GiveUp => RecoveryStatus::GIVEN_UP,
+        Decision::Recover => RecoveryStatus::PENDING,
+    };
+    check(tx, items, &changed).await?;
+
+    Ok(outcomes(items, &changed, |_| (status, disposition)))
+}
+
+/// Does what the service's sweep for `generation` does, and adds a line to the notes.
+pub(super) async fn sweep(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<ResolvedLetter>)],
+    generation: &str,
+    author: &Author,
+) -> Result<Vec<Outcome>> {
+    record_before(tx, items).await?;
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
+    let changed = dispositions::sweep(tx, &ids, generation, author.entry()).await?;
+    check(tx, items, &changed).await?;
+
+    Ok(outcomes(items, &changed, |letter| {
+        (RecoveryStatus::PENDING, letter.disposition)
+    }))
+}
+
+/// Has the service release a whole cohort over `stagger` seconds, and adds a line to the notes.
+///
+/// `items` must be all the dead letters that the service holds for this fingerprint.
+pub(super) async fn release_cohort(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<ResolvedLetter>)],
+    cohort: &CohortOptions,
+    author: &Author,
+) -> Result<Vec<Outcome>> {
+    record_before(tx, items).await?;
+    campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
+    let changed = dispositions::note(tx, &ids, author.entry()).await?;
+    check(tx, items, &changed).await?;
+
+    Ok(outcomes(items, &changed, |letter| {
+        (RecoveryStatus::PENDING, letter.disposition)
+    }))
+}
+
+/// Appends a line to the notes, and nothing else.
+pub async fn note(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<ResolvedLetter>)],
+    author: &Author,
+) -> Result<Vec<Outcome>> {
+    record_before(tx, items).await?;
+    let ids: Vec<Uuid> = items
+        .iter()
+        .filter_map(|(_, item)| dead_letter_id(item))
+        .collect();
+    let changed = dispositions::note(tx, &ids, author.entry()).await?;
+    check(tx, items, &changed).await?;
+
+    Ok(outcomes(items, &changed, |letter| {
+        (letter.recovery_status, letter.disposition)
+    }))
+}
+
+/// Records the before-images of the dead letters.
+pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>)]) -> Result<()> {
+    let targets = items
+        .iter()
+        .filter_map(|(ordinal, item)| Some((*ordinal, item.target.as_ref()?)));
+    let rows: Vec<(i32, Uuid, String)> = targets
+        .filter_map(|(ordinal, target)| {
+            Some((ordinal, target.dead_letter_id?, target.source_table.clone()))
+        })
+        .collect();
+
+    images::of_dead_letters(tx, &rows).await
+}
+
+/// Verifies that only the intended columns of the dead letters changed.
+async fn check<F>(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Planned<F>)],
+    changed: &BTreeMap<Uuid, LetterState>,
+) -> Result<()> {
+    let left = |(ordinal, item): &(i32, &Planned<F>)| {
+        Some((*ordinal, changed.get(&dead_letter_id(item)?)?.state.clone()))
+    };
+    let operation = tx.operation_id();
+    result_check::check_dead_letters(tx, operation, items.iter().filter_map(left).collect()).await
+}
+
+fn outcomes<F: AsRef<ResolvedLetter>>(
+    items: &[(i32, &Planned<F>)],
+    changed: &BTreeMap<Uuid, LetterState>,
+    now: impl Fn(&DeadLetter) -> (RecoveryStatus, Disposition),
+) -> Vec<Outcome> {
+    let outcome = |item: &Planned<F>| {
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            return moved(item);
+        };
+
+        let letter = &found.letter;
+        let Some(left) = changed.get(&letter.dead_letter_id) else {
+            return moved(item);
+        };
+
+        let (status, disposition) = now(letter);
+        let after = json!({
+            "status": status.to_string(),
+            "disposition": disposition.to_string(),
+            "next_recovery_at": left.next_recovery_at,
+            "at_most_once": found.at_most_once.is_some(),
+            "left": left.state,
+            "before": {
+                "status": letter.recovery_status.to_string(),
+                "disposition": letter.disposition.to_string(),
+                "next_recovery_at": letter.next_recovery_at,
+            },
+        });
+
+        done(item, item.effect.clone(), after)
+    };
+
+    items.iter().map(|(_, item)| outcome(item)).collect()
+}

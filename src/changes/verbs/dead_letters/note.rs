@@ -1,0 +1,78 @@
+//! The rules of `dlq note`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::Author;
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::error::Result;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct NoteOptions {
+    pub text: String,
+}
+
+pub struct Noting {
+    pub options: NoteOptions,
+    pub author: Author,
+}
+
+impl Verb for Noting {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Note
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self.options)
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        // Recovered dead letters accept notes too, because the outcome is worth recording.
+        let mut planned = dead_letters::find(tx, ids, true).await?;
+        handover::warn(tx, &mut planned).await?;
+        for item in &mut planned {
+            item.effect = "note added".to_owned();
+            if item
+                .facts
+                .as_ref()
+                .is_some_and(|found| found.letter.recovered_at.is_some())
+            {
+                item.warnings.push(
+                    "it has been recovered, so the service will eventually delete it along with \
+                     the note"
+                        .to_owned(),
+                );
+            }
+        }
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        dead_letters::note(tx, items, &self.author).await
+    }
+}

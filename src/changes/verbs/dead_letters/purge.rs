@@ -1,0 +1,156 @@
+//! The rules of `dlq purge`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::dead_letter_id;
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover;
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
+use crate::domain::replay::choice::unrecovered;
+use crate::domain::status::RecoveryStatus;
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::progress::{self, Progress};
+use crate::store::service::writes::purges;
+use crate::store::{AuditedTx, ReadTx};
+
+overrides! {
+    #[command(next_help_heading = "Guards")]
+    pub struct OwnerGuard {
+        /// Include dead letters that may belong to another service
+        assume_own = "assume-own",
+    }
+}
+
+#[derive(Deserialize, Serialize)]
+pub struct PurgeOptions {
+    /// The minimum time, in seconds, that the record keeps the deleted rows.
+    pub keep_seconds: u64,
+}
+
+pub struct Purging {
+    pub options: PurgeOptions,
+    pub guard: OwnerGuard,
+}
+
+impl Verb for Purging {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Purge
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.guard.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self.options)
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = dead_letters::find(tx, ids, true).await?;
+        handover::check_deletion(tx, &mut planned).await?;
+        let (events, progress) = collective_progress(tx, planned.iter()).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            if events
+                .get(&letter.dead_letter_id)
+                .is_some_and(|event| progress.is_partial(*event))
+            {
+                let lost = "its collective event was partially applied, and the service will also \
+                            delete that progress";
+                item.warnings
+                    .push(format!("{lost}; `dlq restore` restores both"));
+            }
+
+            if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
+                let message = format!(
+                    "it is {}; only recovered or given-up dead letters can be purged",
+                    letter.recovery_status
+                );
+                item.objections.push(Objection::new("unfinished", message));
+            }
+
+            item.effect = format!("deleted ({})", letter.recovery_status);
+        }
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        dead_letters::record_before(tx, items).await?;
+        let ids: Vec<Uuid> = items
+            .iter()
+            .filter_map(|(_, item)| dead_letter_id(item))
+            .collect();
+        let (events, progress) =
+            collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
+        let purged = purges::purge(tx, &ids).await?;
+        let outcome = |item: &Planned<ResolvedLetter>| {
+            let Some(found) = &item.facts else {
+                return moved(item);
+            };
+
+            if purged.contains(&found.letter.dead_letter_id) {
+                let mut after =
+                    json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
+                progress.record(
+                    events.get(&found.letter.dead_letter_id).copied(),
+                    &mut after,
+                );
+                return done(item, item.effect.clone(), after);
+            }
+
+            // The row is locked and finished, so this is the only remaining reason why it was not
+            // deleted.
+            Outcome {
+                result: ItemResult::Skipped,
+                code: Some("odd-body".to_owned()),
+                ..done(
+                    item,
+                    "its envelope is a JSON null, which `dlq restore` can't restore",
+                    Value::Null,
+                )
+            }
+        };
+
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}
+
+/// Finds the collective events of the dead letters, by dead letter, and reads their progress.
+async fn collective_progress(
+    tx: &mut ReadTx<'_>,
+    planned: impl Iterator<Item = &Planned<ResolvedLetter>>,
+) -> Result<(BTreeMap<Uuid, Uuid>, Progress)> {
+    let letters = planned
+        .filter_map(|item| item.facts.as_ref())
+        .map(|found| &found.letter);
+    let items = letters
+        .filter(|letter| letter.perspective_name.is_some())
+        .map(|letter| letter.dead_letter_id);
+    let events = progress::events_of_letters(tx, items.collect()).await?;
+    let mut progress = Progress::default();
+    progress.read(tx, events.values().copied()).await?;
+    Ok((events, progress))
+}

@@ -1,0 +1,124 @@
+//! The rules of `dlq release-cohort`.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::Author;
+use crate::base::duration::exact;
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::replay::earlier::Requeue;
+use crate::domain::status::RecoveryStatus;
+use crate::error::Result;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::writes::wakeups;
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct CohortOptions {
+    pub fingerprint: String,
+    /// The number of seconds over which the service spreads the recoveries.
+    pub stagger_seconds: i32,
+}
+
+pub struct Releasing {
+    pub options: CohortOptions,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Verb for Releasing {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::ReleaseCohort
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.handover.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self.options)
+    }
+
+    /// One chunk, because the service releases a cohort whole or not at all.
+    fn chunk(&self, _capabilities: &Capabilities) -> u32 {
+        i32::MAX.unsigned_abs()
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let over = exact(Duration::from_secs(
+            u64::try_from(self.options.stagger_seconds).unwrap_or_default(),
+        ));
+
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            let of_cohort =
+                letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
+            if letter.recovery_status != RecoveryStatus::HELD || !of_cohort {
+                item.objections.push(Objection::new(
+                    "not-held",
+                    "the service no longer holds it for this error",
+                ));
+            }
+
+            item.effect = format!(
+                "released; the service will requeue it within {over} and reset its retry count"
+            );
+        }
+
+        let requeue = if self.options.stagger_seconds > 0 {
+            Requeue::AtRandom
+        } else {
+            Requeue::AtNextScan
+        };
+        self.handover.check(tx, &mut planned, requeue).await?;
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::Reset,
+        );
+
+        Ok(planned)
+    }
+
+    fn judge_batch(&self, planned: &mut [Planned<ResolvedLetter>], overrides: &[&'static str]) {
+        if planned.iter().all(|item| item.ready(overrides)) {
+            return;
+        }
+
+        let whole = "the service releases all dead letters held for an error together, and some of \
+                     these can't be released";
+        for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
+            item.objections.push(Objection::new("whole-cohort", whole));
+        }
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let outcomes = dead_letters::release_cohort(tx, items, &self.options, &self.author).await?;
+        // An UPDATE does not wake the instances, so notify them (facts §5).
+        wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        Ok(outcomes)
+    }
+}

@@ -1,0 +1,134 @@
+//! The rules of `dlq retry-by-service`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{Author, DispositionGuard};
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::verbs::work_rows::retry::RetryOptions;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::no_op::NoOp;
+use crate::domain::recovery_policy::policy;
+use crate::domain::replay::earlier::Requeue;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::flags::time::Moment;
+use crate::store::operator::bulk::Members;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::health::instances;
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::{AuditedTx, ReadTx};
+
+pub struct Retrying {
+    pub at: Moment,
+    pub guard: DispositionGuard,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Verb for Retrying {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::RetryByService
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        [self.guard.given(), self.handover.given()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(RetryOptions {
+            at: self.at.recorded()
+        })
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected
+            .one_per_message(false)
+            .without(NoOp::closed(self.guard.override_disposition))
+            .without([NoOp::Requeued])
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let at = self.at.fix(tx.now())?;
+        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let live = instances::live(tx).await?.len();
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            item.objections.extend(dead_letters::given_up(letter));
+            item.objections
+                .extend(handover::never_tried(tx.capabilities().recovery(), letter));
+
+            let reason = letter.failure_reason;
+            item.effect = match at {
+                None if policy(reason).max_attempts == 0 => {
+                    format!(
+                        "due now, but the service will give up on it again because it never \
+                         recovers messages that failed with {reason}"
+                    )
+                }
+                Some(at) => format!(
+                    "the service will recover it at its first scan after {}",
+                    at.rfc3339()
+                ),
+                None if live == 0 => {
+                    "due now, but it will wait until an instance of the service is running"
+                        .to_owned()
+                }
+                None => format!("due now; {}", Notified::Everyone(live).phrase()),
+            };
+
+            if letter.recovery_status == RecoveryStatus::RECOVERING {
+                item.warnings.push(
+                    "the service started to recover it earlier but did not finish".to_owned(),
+                );
+            }
+        }
+
+        self.handover
+            .check(tx, &mut planned, Requeue::AtNextScan)
+            .await?;
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::ResetForInbox,
+        );
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.at.fix(tx.now())?;
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let decision = Decision::Recover;
+        let disposition = Disposition::RETRY_NOW;
+        let outcomes = dead_letters::decide(tx, items, decision, disposition, &self.author, |_| {
+            self.at.at()
+        })
+        .await?;
+
+        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is
+        // due yet.
+        if self.at.at().is_none() {
+            wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        }
+        Ok(outcomes)
+    }
+}

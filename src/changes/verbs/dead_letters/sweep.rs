@@ -1,0 +1,119 @@
+//! The rules of `dlq sweep`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{Author, dead_letter_id};
+use crate::changes::verbs::dead_letters;
+use crate::changes::verbs::guards::handover::{self, Handover, RecoveryAttempts};
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::replay::earlier::Requeue;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::{dispositions, wakeups};
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct SweepOptions {
+    pub generation: String,
+}
+
+pub struct Sweeping {
+    pub options: SweepOptions,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Verb for Sweeping {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Sweep
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.handover.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self.options)
+    }
+
+    async fn plan(
+        &self,
+        tx: &mut ReadTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = dead_letters::find(tx, ids, false).await?;
+        let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
+        let swept = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            if item.objections.is_empty() && !swept.contains(&letter.dead_letter_id) {
+                item.objections.push(self.left_alone(letter));
+            } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
+                // The sweep would make it pending, but the service would still skip it
+                // (facts §6.8).
+                item.objections
+                    .push(Objection::new("given-up", "it was given up by an operator"));
+            }
+
+            item.effect = "due now; the service will recover it automatically".to_owned();
+        }
+
+        self.handover
+            .check(tx, &mut planned, Requeue::AtNextScan)
+            .await?;
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::Kept,
+        );
+
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        dead_letters::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let outcomes =
+            dead_letters::sweep(tx, items, &self.options.generation, &self.author).await?;
+        // An UPDATE does not wake the instances, so notify them (facts §5).
+        wakeups::everyone(tx, wakeups::DEAD_LETTER).await?;
+        Ok(outcomes)
+    }
+}
+
+impl Sweeping {
+    /// Why the service's sweep would not take a dead letter.
+    fn left_alone(&self, letter: &DeadLetter) -> Objection {
+        if letter.recovery_status == RecoveryStatus::GIVEN_UP {
+            return Objection::new("given-up", "a sweep skips dead letters that were given up");
+        }
+
+        if letter.disposition == Disposition::HOLD_INDEFINITELY
+            || letter.recovery_status == RecoveryStatus::HELD
+        {
+            return Objection::new("held", "a sweep skips held dead letters");
+        }
+
+        Objection::new(
+            "swept",
+            format!(
+                "it was already swept for generation {}",
+                self.options.generation
+            ),
+        )
+    }
+}

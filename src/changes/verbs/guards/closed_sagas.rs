@@ -1,0 +1,76 @@
+//! Applies the replay's guard for closed sagas to handovers, because the service's own recovery has
+//! none.
+
+use uuid::Uuid;
+
+use crate::domain::change::Planned;
+use crate::domain::saga::Definition;
+use crate::error::Result;
+use crate::settings::{FileSetting, Settings, Sourced};
+use crate::store::ReadTx;
+use crate::store::operator::closed_sagas::{self, Sought};
+use crate::store::service::dead_letters::ResolvedLetter;
+
+pub struct ClosedSagas {
+    definitions: FileSetting<Sourced<Vec<Definition>>>,
+    library: bool,
+    /// `--include-closed-sagas`.
+    pub included: bool,
+}
+
+impl ClosedSagas {
+    pub fn new(settings: &Settings, included: bool) -> Self {
+        Self {
+            definitions: settings.sagas.clone(),
+            library: settings.library_sagas.value,
+            included,
+        }
+    }
+
+    /// Objects to handing over messages of closed sagas.
+    ///
+    /// An unreadable saga is an error, unless closed sagas are included; then it is reported as
+    /// unknown.
+    pub async fn check<F: AsRef<ResolvedLetter>>(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [Planned<F>],
+    ) -> Result<()> {
+        let letters = planned
+            .iter()
+            .filter_map(|item| Some(&item.facts.as_ref()?.as_ref().letter));
+        let letters: Vec<(Uuid, Option<Uuid>)> = letters
+            .map(|letter| {
+                (
+                    letter.dead_letter_id,
+                    letter.stream_id.filter(|stream| !stream.is_nil()),
+                )
+            })
+            .collect();
+        if letters.is_empty() {
+            return Ok(());
+        }
+
+        let definitions = if self.included {
+            self.definitions.shown()
+        } else {
+            self.definitions
+                .known("which sagas have ended (their messages must not run again)")?
+        };
+
+        let sought = Sought {
+            configured: &definitions.value,
+            library: self.library,
+            may_be_unknown: self.included,
+        };
+        let sagas = closed_sagas::of_letters(tx, sought, &letters).await?;
+        for item in planned {
+            let Some(found) = &item.facts else { continue };
+            if let Some(sagas) = sagas.get(&found.as_ref().letter.dead_letter_id) {
+                sagas.add_to(item);
+            }
+        }
+
+        Ok(())
+    }
+}

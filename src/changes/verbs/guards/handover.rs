@@ -1,0 +1,424 @@
+//! Objections and warnings for handing dead letters to the service's own recovery.
+//!
+//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and
+//! `hold --until-deploy` does so later. The service takes whatever is in its table, without
+//! checking who owns a message or whether it may run again.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::closed_sagas::ClosedSagas;
+use super::rerun;
+use crate::changes::verbs::work_rows::BREAK_AT_MOST_ONCE;
+use crate::domain::change::{Objection, Planned};
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::recovery_policy::{PolicyStep, next_step, policy};
+use crate::domain::replay::choice::{
+    Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
+};
+use crate::domain::replay::earlier::Requeue;
+use crate::domain::replay::objections::{has_run, not_ours};
+use crate::domain::replay::ownership::Owner;
+use crate::domain::rerun::{Route, refused_row_remains};
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::invocation::suggest::command;
+use crate::settings::Settings;
+use crate::store::ReadTx;
+use crate::store::service::dead_letters::{
+    self, ResolvedLetter, RowInWork, UnreadableLetter, replay_owners,
+};
+use crate::store::service::messages::rerun::EvidenceById;
+
+overrides! {
+    // Flags of verbs after which the service may run a message again.
+    #[command(next_help_heading = "Guards")]
+    pub struct HandoverGuard {
+        /// Include scheduled messages that must run only once; they may run a second time
+        break_at_most_once = "break-at-most-once",
+        /// Include dead letters that may belong to another service
+        assume_own = "assume-own",
+        /// Include messages that were requeued before; they have probably run, and run again
+        again = "again",
+        /// Include messages that would run before an earlier dead letter of their stream, or after
+        /// newer messages
+        allow_out_of_order = "allow-out-of-order",
+        /// Include messages of sagas that have ended or are being undone
+        include_closed_sagas = "include-closed-sagas",
+    }
+}
+
+/// The checks before a handover, with the flags that override them.
+pub struct Handover {
+    guard: HandoverGuard,
+    sagas: ClosedSagas,
+}
+
+impl Handover {
+    pub fn new(guard: HandoverGuard, settings: &Settings) -> Self {
+        Self {
+            guard,
+            sagas: ClosedSagas::new(settings, guard.include_closed_sagas),
+        }
+    }
+
+    pub fn recorded(parameters: &Value, settings: &Settings) -> Self {
+        Self::new(HandoverGuard::recorded(parameters), settings)
+    }
+
+    pub fn given(&self) -> Vec<&'static str> {
+        self.guard.given()
+    }
+
+    /// Checks whether the messages may run again, adds the objections of [`object`], and objects to
+    /// messages of closed sagas.
+    pub async fn check<F: AsRef<ResolvedLetter>>(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [Planned<F>],
+        requeue: Requeue,
+    ) -> Result<()> {
+        let evidence =
+            rerun::check_dead_letters(tx, planned, Route::Recovery, Some(requeue), open_letter)
+                .await?;
+        object(tx, planned, &evidence).await?;
+        self.sagas.check(tx, planned).await
+    }
+}
+
+/// Objects to messages that may belong to another service, could run twice, or must run at most
+/// once.
+pub async fn object<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<F>],
+    evidence: &EvidenceById,
+) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, unreadable) = owners(tx, planned).await?;
+    let ids: Vec<Uuid> = letters(planned)
+        .map(|letter| letter.dead_letter_id)
+        .collect();
+    let back = dead_letters::back_in_work(tx, &ids).await?;
+    let before = dead_letters::requeued_before(tx, &ids).await?;
+
+    for item in planned {
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            continue;
+        };
+
+        let letter = &found.letter;
+        let owner = owners.get(&letter.dead_letter_id);
+        item.objections
+            .extend(owner.and_then(|candidate| not_ours(candidate, several)));
+
+        match back.get(&letter.dead_letter_id) {
+            Some(RowInWork::Live) => item.objections.push(already_back(letter)),
+            Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
+            None => {}
+        }
+
+        let never_ran = evidence
+            .get(&letter.dead_letter_id)
+            .is_some_and(|known| known.completed == Some(false));
+        if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
+            item.objections.push(has_run(replay_table(letter)));
+        }
+
+        let rival = owners.values().find_map(|other| runs_from(letter, other));
+        item.objections
+            .extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
+        item.objections.extend(
+            unreadable
+                .iter()
+                .find(|odd| odd.source_id == letter.source_id)
+                .map(unknown_rival),
+        );
+
+        item.objections.extend(at_most_once(found));
+    }
+
+    Ok(())
+}
+
+fn open_letter<F: AsRef<ResolvedLetter>>(item: &Planned<F>) -> Option<Uuid> {
+    let letter = &item.facts.as_ref()?.as_ref().letter;
+    unrecovered(letter).then_some(letter.dead_letter_id)
+}
+
+fn already_back(letter: &DeadLetter) -> Objection {
+    let table = replay_table(letter).map_or("work table", WorkTable::name);
+    let message = format!("the message is already back in the {table} and would run twice");
+    Objection::new("already-back", message)
+}
+
+/// Objects if the message can also run from another dead letter, or already has.
+fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
+    let id = other.letter.dead_letter_id;
+    match rivalry(letter, other)? {
+        Rivalry::Unrecovered => {
+            let message = format!(
+                "the message has another dead letter, {id} ({}), and would run twice; give up on \
+                 one of them first",
+                other.letter.recovery_status
+            );
+            Some(Objection::new("other-incarnation", message))
+        }
+        Rivalry::RecoveredSince => {
+            let message = format!(
+                "the message was recovered from a newer dead letter, {id}, and would run twice"
+            );
+            Some(Objection::new("ran-since", message))
+        }
+    }
+}
+
+/// Objects if a newer dead letter of the message is in the same batch. While both are given up,
+/// neither is a rival of the other, but this change would revive both.
+fn newer_in_batch(
+    letter: &DeadLetter,
+    batch: &[Uuid],
+    owners: &BTreeMap<Uuid, Candidate>,
+) -> Option<Objection> {
+    let is_newer = |other: &&DeadLetter| {
+        let same_work =
+            other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
+        let died_later = other.chronological_key() > letter.chronological_key();
+        same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
+    };
+
+    let ours = owners
+        .values()
+        .filter(|other| other.owner != Owner::Foreign);
+    let newer = ours
+        .map(|other| &*other.letter)
+        .find(is_newer)?
+        .dead_letter_id;
+    let message = format!(
+        "this change includes a newer dead letter ({newer}) for the same message, which would run \
+         twice"
+    );
+
+    Some(Objection::new("other-incarnation", message))
+}
+
+/// The objection for a message that has another, unreadable dead letter.
+pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
+    let message = format!(
+        "the message may also run from another dead letter: {}",
+        odd.sentence()
+    );
+    Objection::new("unreadable", message)
+}
+
+/// What a handover does to the count of the service's recovery attempts.
+#[derive(Clone, Copy, Debug)]
+pub enum RecoveryAttempts {
+    Kept,
+    /// They start again at zero if only the service can requeue the message.
+    ResetForInbox,
+    Reset,
+}
+
+/// Warns about what the service's recovery will do and what it loses.
+pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
+    rules: RecoveryRules,
+    planned: &mut [Planned<F>],
+    attempts: RecoveryAttempts,
+) {
+    for item in planned {
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else {
+            continue;
+        };
+
+        // The warnings suggest a replay, which is no help if an objection cannot be overridden.
+        if item
+            .objections
+            .iter()
+            .all(|objection| objection.flag.is_some())
+        {
+            item.warnings.extend(consequences(rules, found, attempts));
+        }
+    }
+}
+
+/// Objects to deleting a dead letter that may belong to another service, or that keeps its message
+/// from running twice.
+pub async fn check_deletion(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<ResolvedLetter>],
+) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, _) = owners(tx, planned).await?;
+    for item in planned {
+        let Some(found) = &item.facts else { continue };
+        let Some(candidate) = owners.get(&found.letter.dead_letter_id) else {
+            continue;
+        };
+
+        item.objections.extend(not_ours(candidate, several));
+        let needed = owners.values().find(|other| {
+            unrecovered(&other.letter)
+                && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
+        });
+
+        item.objections.extend(needed.map(|other| {
+            let message = format!(
+                "another dead letter ({}) relies on it as proof that the message ran; delete that \
+                 one first",
+                other.letter.dead_letter_id
+            );
+            Objection::new("still-needed", message)
+        }));
+    }
+
+    Ok(())
+}
+
+/// Warns about dead letters that may belong to another service, for decisions that hand nothing
+/// over.
+pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, _) = owners(tx, planned).await?;
+    for item in planned {
+        let Some(found) = &item.facts else { continue };
+        let owner = owners.get(&found.letter.dead_letter_id);
+        item.warnings.extend(
+            owner
+                .and_then(|candidate| not_ours(candidate, several))
+                .map(|why| why.message),
+        );
+    }
+    Ok(())
+}
+
+fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<Item = &DeadLetter> {
+    planned
+        .iter()
+        .filter_map(|item| item.facts.as_ref())
+        .map(|facts| &facts.as_ref().letter)
+}
+
+/// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are
+/// returned separately.
+async fn owners<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &[Planned<F>],
+) -> Result<(BTreeMap<Uuid, Candidate>, Vec<UnreadableLetter>)> {
+    let ids: Vec<Uuid> = letters(planned)
+        .map(|letter| letter.dead_letter_id)
+        .collect();
+    let found = match ids.as_slice() {
+        [] => replay_owners::ReplayCandidates::default(),
+        ids => replay_owners::find(tx, ids).await?,
+    };
+    let by_id = |candidate: Candidate| (candidate.letter.dead_letter_id, candidate);
+
+    Ok((
+        found.candidates.into_iter().map(by_id).collect(),
+        found.unreadable,
+    ))
+}
+
+/// Objects if the message must run at most once.
+fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
+    found.at_most_once.as_ref().map(|schedule| {
+        let message = format!(
+            "it belongs to schedule {schedule} and must run at most once, but the service could \
+             run it again"
+        );
+        Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message)
+    })
+}
+
+/// What the service will do with a dead letter that is due, and what that loses, as sentences.
+fn consequences(
+    rules: RecoveryRules,
+    found: &ResolvedLetter,
+    attempts: RecoveryAttempts,
+) -> Vec<String> {
+    let letter = &found.letter;
+    let id = letter.dead_letter_id;
+    let reason = letter.failure_reason;
+    let by_service = only_by_service(rules, letter);
+    let attempts = match attempts {
+        RecoveryAttempts::Reset => 0,
+        RecoveryAttempts::ResetForInbox if by_service => 0,
+        RecoveryAttempts::ResetForInbox | RecoveryAttempts::Kept => letter.recovery_attempts,
+    };
+    let step = next_step(reason, attempts);
+
+    let mut sentences = vec![step.sentence(reason)];
+    match step {
+        PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
+        PolicyStep::End { .. } if by_service => {
+            let retry = command!("dlq retry-by-service {id}");
+            sentences.push(format!(
+                "{retry} resets its retry count if its error is retryable"
+            ));
+        }
+        PolicyStep::End { .. } => {
+            sentences.push(format!("{} replays it anyway", command!("replay {id}")))
+        }
+        // The risk comes first, because a summary shows only a few warnings.
+        PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
+    }
+
+    if rules.follows_message && found.parked {
+        sentences.push(format!(
+            "it will still be parked when it is requeued, and will block the messages behind it \
+             until you run {}",
+            command!("unpark {}", letter.source_id)
+        ));
+    }
+
+    sentences
+}
+
+/// What the service's recovery loses (facts §3.1, §3.6), and what to do instead.
+fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
+    let risk = match SourceTable::from_wh_name(&letter.source_table) {
+        Some(SourceTable::Broker) if rules.follows_message => {
+            "loses its position in the stream, and hides it from projections if it was imported \
+             without a session"
+        }
+        Some(_) if rules.follows_message => "loses its position in the stream",
+        Some(SourceTable::Outbox) => {
+            "can lose the message, because it sends it without its tenant and with an envelope \
+             type that receivers can't read"
+        }
+        Some(SourceTable::Inbox) => {
+            "runs it as a command, without its tenant and its position in the stream"
+        }
+        Some(SourceTable::Broker) => {
+            "runs it as a command without its tenant, and discards it if it was imported under its \
+             envelope's type"
+        }
+        Some(SourceTable::Perspective) => "loses its partition and priority",
+        None => "loses an unknown part of the message",
+    };
+
+    if only_by_service(rules, letter) {
+        format!("recovery by the service {risk}")
+    } else {
+        format!(
+            "recovery by the service {risk}; {} avoids that",
+            command!("replay {}", letter.dead_letter_id)
+        )
+    }
+}
+
+/// Objects if only the service can put the message back, and its policy never does.
+pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
+    let reason = letter.failure_reason;
+    let never = only_by_service(rules, letter) && policy(reason).max_attempts == 0;
+    never.then(|| {
+        let message = format!(
+            "the service never recovers messages that failed with {reason}, so it would hold this \
+             one again"
+        );
+        Objection::new("never-recovered", message)
+    })
+}

@@ -1,0 +1,128 @@
+//! Applies the rules of [`crate::domain::rerun`] to planned items. A replay applies them as part of
+//! its own plan.
+
+use uuid::Uuid;
+
+use crate::changes::verbs::replay::StreamOrder;
+use crate::domain::change::Planned;
+use crate::domain::replay::earlier::{Batch, Requeue};
+use crate::domain::replay::order::LaterRan;
+use crate::domain::rerun::{Purge, Route, objections, out_of_order, purged};
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::store::ReadTx;
+use crate::store::service::messages::rerun::{self, EvidenceById};
+
+overrides! {
+    // Flags of verbs that make a message runnable.
+    #[command(next_help_heading = "Guards")]
+    pub struct RerunGuard {
+        /// Include messages that have probably run already
+        again = "again",
+        /// Include messages that would run before an earlier dead letter of their stream, or after
+        /// newer messages
+        allow_out_of_order = "allow-out-of-order",
+    }
+}
+
+/// Checks the items for which `letter` names a dead letter. Returns the evidence.
+///
+/// `requeue` says when the messages return. Without it, an earlier dead letter of the same stream
+/// only causes a warning.
+pub async fn check_dead_letters<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<F>],
+    route: Route,
+    requeue: Option<Requeue>,
+    letter: impl Fn(&Planned<F>) -> Option<Uuid>,
+) -> Result<EvidenceById> {
+    let letters: Vec<Uuid> = planned.iter().filter_map(&letter).collect();
+    if letters.is_empty() {
+        return Ok(EvidenceById::new());
+    }
+
+    let order = StreamOrder::read(tx, &letters).await?;
+    let batch: Batch = letters
+        .iter()
+        .map(|&letter| (letter, requeue.unwrap_or(Requeue::Now)))
+        .collect();
+    let evidence = rerun::of_dead_letters(tx, letters).await?;
+
+    for item in planned {
+        let Some(letter) = letter(item) else { continue };
+        item.objections.extend(
+            evidence
+                .get(&letter)
+                .into_iter()
+                .flat_map(|known| objections(known, route)),
+        );
+
+        let Some((later, why)) = order.later_ran(letter) else {
+            continue;
+        };
+
+        item.objections.extend(out_of_order(later, &why, route));
+
+        let earlier = order.earlier_letters(letter, &batch);
+        if requeue.is_some() {
+            item.objections.extend(earlier);
+        } else if let Some(earlier) = earlier.and_then(|objection| objection.lapses_with)
+            && !batch.contains_key(&earlier)
+        {
+            item.warnings.push(format!(
+                "it could run before an earlier message of its stream, which is still dead letter \
+                 {earlier}"
+            ));
+        }
+
+        if route == Route::InPlace && requeue.is_some() {
+            item.objections.extend(order.earlier_requeued(letter));
+        }
+
+        if later == LaterRan::Unknown && route == Route::InPlace {
+            item.warnings.push(format!(
+                "can't tell whether newer messages in its stream have already run: {why}"
+            ));
+        }
+    }
+
+    Ok(evidence)
+}
+
+/// Checks the items for which `row` names a work row.
+///
+/// Callers name only parked rows. Any other row runs by itself, so refusing to reschedule it would
+/// prevent nothing.
+pub async fn check_work_rows<F>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<F>],
+    row: impl Fn(&F) -> Option<(WorkTable, Uuid)>,
+) -> Result<()> {
+    let row = |item: &Planned<F>| item.facts.as_ref().and_then(&row);
+    let rows: Vec<(WorkTable, Uuid)> = planned.iter().filter_map(row).collect();
+    let evidence = rerun::of_work_rows(tx, &rows).await?;
+    for item in planned {
+        let known = row(item).and_then(|(_, id)| evidence.get(&id));
+        item.objections.extend(
+            known
+                .into_iter()
+                .flat_map(|known| objections(known, Route::InPlace)),
+        );
+    }
+    Ok(())
+}
+
+/// Refuses the items of purged streams, for changes that would store a copy of their messages.
+pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [Planned<F>]) -> Result<()> {
+    let stream = |item: &Planned<F>| item.target.as_ref()?.stream_id;
+    let purged_at = rerun::purged(tx, planned.iter().filter_map(stream).collect()).await?;
+    for item in planned {
+        if let Some(stream_id) = stream(item)
+            && let Some(&at) = purged_at.get(&stream_id)
+        {
+            item.objections.insert(0, purged(Purge { stream_id, at }));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,449 @@
+//! Reads an import file without holding it in memory.
+//!
+//! The file is scanned once, and single lines are then read on demand. CSV records are converted to
+//! lines of ndjson.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::fs::{self, File, OpenOptions};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
+
+use serde_json::value::RawValue;
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::from_csv::CsvColumns;
+use crate::base::text::abbreviate;
+use crate::error::{Error, ExitStatus, Result};
+use crate::input::blocking::interruptible;
+use crate::input::limits::{MESSAGE_BYTES, exceeded};
+use crate::input::records::{Records, unreadable};
+use crate::input::times;
+use crate::input::unicode::{Encoding, utf8};
+use crate::output::terminal::{Console, Progress};
+use crate::store::service::dead_letters::copies::ColumnName;
+
+const BUFFER_BYTES: usize = 256 * 1024;
+/// The scan yields this often, so that Ctrl-C is noticed.
+const BYTES_PER_YIELD: u64 = 256 * 1024;
+/// A batch of lines for the server ends with the line that reaches this many bytes.
+const BATCH_BYTES: usize = 8 * 1024 * 1024;
+/// How many bad lines an error lists.
+const MAX_LISTED_ERRORS: usize = 5;
+
+/// A file with one dead letter on each line, indexed by their unique ids.
+pub struct ImportFile {
+    file: RefCell<File>,
+    /// Set if the file is CSV.
+    columns: Option<CsvColumns>,
+    /// Sorted by id.
+    places: Vec<LinePosition>,
+    /// The SHA-256 of the whole file.
+    digest: String,
+}
+
+/// What is wrong with a line, or with one of its columns.
+#[derive(Debug)]
+pub(super) struct LineError {
+    column: Option<String>,
+    why: String,
+}
+
+impl LineError {
+    pub(super) fn with(column: &str, why: impl Into<String>) -> Self {
+        Self {
+            column: Some(column.to_owned()),
+            why: why.into(),
+        }
+    }
+}
+
+impl From<String> for LineError {
+    fn from(why: String) -> Self {
+        Self { column: None, why }
+    }
+}
+
+impl fmt::Display for LineError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(column) = &self.column {
+            write!(f, ", column {column}")?;
+        }
+        write!(f, ": {}", self.why)
+    }
+}
+
+/// Counts the bad lines of a file, and describes the first few.
+#[derive(Default)]
+pub(super) struct BadLines {
+    count: u64,
+    listed: Vec<String>,
+}
+
+impl BadLines {
+    pub(super) fn add(&mut self, line: u64, error: LineError) {
+        self.count += 1;
+        if self.lists_more() {
+            self.listed
+                .push(abbreviate(&format!("line {line}{error}")).into_owned());
+        }
+    }
+
+    pub(super) fn lists_more(&self) -> bool {
+        self.listed.len() < MAX_LISTED_ERRORS
+    }
+
+    /// Fails if there are any.
+    pub(super) fn refuse(self, name: &str) -> Result<()> {
+        let lines = match self.count {
+            0 => return Ok(()),
+            1 => "an invalid line".to_owned(),
+            count => format!("at least {count} invalid lines"),
+        };
+        let error = Error::usage(format!(
+            "{} has {lines}; nothing was changed",
+            display_name(name)
+        ));
+
+        Err(self.listed.into_iter().fold(error, Error::hint))
+    }
+}
+
+struct LinePosition {
+    id: Uuid,
+    start: u64,
+    length: usize,
+    line: u64,
+    checksum: u64,
+}
+
+/// Enough to notice that a line was edited while this process runs.
+fn checksum(bytes: &[u8]) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(bytes)
+}
+
+/// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a
+/// temporary file.
+pub fn open(name: &str, console: &mut Console) -> Result<File> {
+    interruptible(|| open_seekable(name, console))
+}
+
+fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
+    let failure = |error: io::Error| unreadable(display_name(name), error);
+    let mut file = match name {
+        "-" => temporary_copy(console.stdin()),
+        // A pipe can be read only once, but an import reads twice.
+        name => File::open(name).and_then(|mut file| {
+            if file.metadata()?.file_type().is_file() {
+                Ok(file)
+            } else {
+                temporary_copy(&mut file)
+            }
+        }),
+    }
+    .map_err(failure)?;
+
+    let mut head = Vec::new();
+    let read = (&file)
+        .take(4)
+        .read_to_end(&mut head)
+        .and_then(|_| file.rewind());
+    read.map_err(failure)?;
+
+    match Encoding::of(&head) {
+        Ok(Encoding::Utf8) => Ok(file),
+        _ => utf8(file)
+            .and_then(|mut text| temporary_copy(&mut text))
+            .map_err(failure),
+    }
+}
+
+/// The name of the file in messages.
+pub fn display_name(name: &str) -> &str {
+    if name == "-" { "standard input" } else { name }
+}
+
+/// Copies the input to an unlinked file, which disappears when the process ends.
+fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
+    let path = std::env::temp_dir().join(format!("whizbang-import-{}", Uuid::now_v7()));
+    let mut options = OpenOptions::new();
+    options.read(true).write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+
+    let mut file = options.open(&path)?;
+    fs::remove_file(&path)?;
+
+    // Input without line ends must not fill the disk. UTF-16 takes twice the space.
+    let mut chunk = vec![0; BUFFER_BYTES];
+    let mut line_bytes = 0;
+    while line_bytes <= 2 * MESSAGE_BYTES {
+        let read = match source.read(&mut chunk) {
+            Ok(0) => return file.rewind().map(|()| file),
+            Ok(read) => &chunk[..read],
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => return Err(error),
+        };
+        file.write_all(read)?;
+
+        line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') {
+            0
+        } else {
+            line_bytes + read.len()
+        };
+    }
+
+    Err(io::Error::other(exceeded("a line", MESSAGE_BYTES)))
+}
+
+struct HashingReader<'f> {
+    file: &'f File,
+    content: &'f mut Sha256,
+}
+
+impl Read for HashingReader<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let read = self.file.read(out)?;
+        self.content.update(&out[..read]);
+        Ok(read)
+    }
+}
+
+impl ImportFile {
+    /// Validates and indexes the file, and returns the ids in file order.
+    ///
+    /// Columns that do not match the table are a schema error (7). Other bad lines are listed in a
+    /// usage error (2).
+    pub(super) async fn scan(
+        name: &str,
+        file: File,
+        known: Vec<ColumnName>,
+        progress: &Progress,
+    ) -> Result<(Self, Vec<Uuid>)> {
+        let name = display_name(name);
+        let mut ids = Vec::new();
+        let mut places = Vec::new();
+        let mut wrong = BadLines::default();
+        let mut content = Sha256::new();
+        let mut yielded_at = 0;
+        let source = HashingReader {
+            file: &file,
+            content: &mut content,
+        };
+        let mut records = Records::new(
+            name,
+            BufReader::with_capacity(BUFFER_BYTES, source),
+            MESSAGE_BYTES,
+        )?;
+        let columns = match records.first_sign()? {
+            Some(b'{') | None => None,
+            Some(b'[') => {
+                let whole = Error::usage(format!(
+                    "{name} is a JSON array, but import expects one object per line"
+                ));
+                return Err(whole.hint("convert it with `jq -c '.[]'`"));
+            }
+            Some(_) => Some(CsvColumns::find(&mut records, &known)?),
+        };
+
+        while match &columns {
+            Some(_) => records.next_record()?,
+            None => records.next_line()?,
+        } {
+            let line = records.line();
+            let (start, length) = records.bytes();
+            let json = match &columns {
+                Some(columns) => columns
+                    .json(records.record())
+                    .map(|json| json.map(Cow::Owned)),
+                None => records
+                    .text()
+                    .map(|text| Some(Cow::Borrowed(text)))
+                    .map_err(LineError::from),
+            };
+
+            let found = match json {
+                Ok(Some(json)) => {
+                    id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?
+                }
+                Ok(None) => continue,
+                Err(why) => Err(why),
+            };
+
+            match found {
+                Ok(id) => {
+                    ids.push(id);
+                    places.push(LinePosition {
+                        id,
+                        start,
+                        length,
+                        line,
+                        checksum: checksum(records.record()),
+                    });
+                }
+                Err(why) => wrong.add(line, why),
+            }
+
+            if start - yielded_at >= BYTES_PER_YIELD {
+                yielded_at = start;
+                progress.set(ids.len() as u64);
+                tokio::task::yield_now().await;
+            }
+        }
+
+        drop(records);
+        places.sort_by_key(|place| place.id);
+        for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
+            wrong.add(
+                pair[1].line,
+                format!(
+                    "dead letter {} already appears on line {}",
+                    pair[0].id, pair[0].line
+                )
+                .into(),
+            );
+        }
+
+        wrong.refuse(name)?;
+        let digest = content
+            .finalize()
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
+
+        Ok((
+            Self {
+                file: RefCell::new(file),
+                columns,
+                places,
+                digest,
+            },
+            ids,
+        ))
+    }
+
+    pub(super) fn digest(&self) -> &str {
+        &self.digest
+    }
+
+    /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
+    fn line(&self, id: Uuid) -> Result<String> {
+        let changed = || {
+            Error::new(
+                ExitStatus::Failed,
+                "the file changed while it was being read",
+            )
+        };
+
+        let &LinePosition {
+            start,
+            length,
+            checksum: scanned,
+            ..
+        } = self.place(id).ok_or_else(changed)?;
+        let mut bytes = vec![0; length];
+        let mut file = self.file.borrow_mut();
+        file.seek(SeekFrom::Start(start))
+            .and_then(|_| file.read_exact(&mut bytes))
+            .map_err(|error| changed().because(error))?;
+
+        if checksum(&bytes) != scanned {
+            return Err(changed());
+        }
+
+        match &self.columns {
+            Some(columns) => columns.json(&bytes).ok().flatten().ok_or_else(changed),
+            None => String::from_utf8(bytes).map_err(|error| changed().because(error)),
+        }
+    }
+
+    pub(super) fn lines(&self, ids: &[Uuid]) -> Result<Vec<String>> {
+        ids.iter().map(|id| self.line(*id)).collect()
+    }
+
+    /// Splits the ids into batches whose lines fit in memory together.
+    pub(super) fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
+        let mut portions = Vec::new();
+        let mut from = 0;
+        let mut bytes = 0;
+        for (position, id) in ids.iter().enumerate() {
+            bytes += self.place(*id).map_or(0, |place| place.length);
+            if bytes >= BATCH_BYTES || position + 1 == ids.len() {
+                portions.push(&ids[from..=position]);
+                from = position + 1;
+                bytes = 0;
+            }
+        }
+        portions
+    }
+
+    pub(super) fn line_number(&self, id: Uuid) -> u64 {
+        self.place(id).map_or(0, |place| place.line)
+    }
+
+    fn place(&self, id: Uuid) -> Option<&LinePosition> {
+        self.places
+            .binary_search_by_key(&id, |place| place.id)
+            .ok()
+            .map(|at| &self.places[at])
+    }
+}
+
+/// Builds the error for a line whose columns do not match the table.
+fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
+    Error::schema(format!(
+        "{name}, line {line}: {}; nothing was changed",
+        abbreviate(why)
+    ))
+    .hint("the service's Whizbang schema must be at least as new as the one the export came from")
+}
+
+/// Validates a line and returns its dead letter id.
+///
+/// The outer error is an unknown column or a missing required one. The inner error affects only
+/// this line.
+fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
+    let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
+        Ok(fields) => fields,
+        Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
+    };
+
+    // Optional columns that the service has added since the export may be missing.
+    if let Some(missing) = columns
+        .iter()
+        .find(|column| column.required && !fields.contains_key(&column.name))
+    {
+        return Err(format!("missing column {}", missing.name));
+    }
+
+    if let Some(unknown) = fields
+        .keys()
+        .find(|name| !columns.iter().any(|column| column.name == **name))
+    {
+        return Err(format!("the table has no column {unknown}"));
+    }
+
+    for column in columns {
+        let Some(value) = fields.get(&column.name).map(|value| value.get()) else {
+            continue;
+        };
+
+        if value == "null" {
+            if column.required {
+                return Ok(Err(LineError::with(&column.name, "must not be null")));
+            }
+        } else if column.is_time {
+            let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
+            if let Err(why) = times::check(&time) {
+                return Ok(Err(LineError::with(&column.name, why)));
+            }
+        }
+    }
+
+    let id = fields.get("dead_letter_id").map_or("", |id| id.get());
+    Ok(serde_json::from_str(id)
+        .map_err(|_| LineError::with("dead_letter_id", format!("{id} is not a valid id"))))
+}

@@ -1,0 +1,85 @@
+//! Converts CSV from `dlq export -o csv`, possibly saved again by a spreadsheet, to the JSON of an
+//! export.
+
+use std::collections::BTreeMap;
+use std::io::BufRead;
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::file::LineError;
+use crate::error::Result;
+use crate::input::records::{self, Records};
+use crate::input::table::{Heading, same_name};
+use crate::store::service::dead_letters::copies::ColumnName;
+
+/// The columns of a file, matched to those of wh_dead_letters.
+#[derive(Debug)]
+pub(super) struct CsvColumns {
+    heading: Heading,
+    /// In file order. A column that the table lacks keeps the name from the file.
+    columns: Vec<ColumnName>,
+}
+
+impl CsvColumns {
+    /// Reads up to the heading, and fails if there is none. The columns are validated later, for
+    /// each dead letter.
+    pub(super) fn find<R: BufRead>(records: &mut Records<R>, known: &[ColumnName]) -> Result<Self> {
+        let heading = Heading::find(records, &["dead_letter_id"]).map_err(|error| {
+            error.hint("import expects the ndjson or csv output of `dlq export`")
+        })?;
+        let of = |name: &String| {
+            let column = known
+                .iter()
+                .find(|column| same_name(&column.name, name))
+                .cloned();
+
+            column.unwrap_or_else(|| ColumnName {
+                name: name.clone(),
+                ..ColumnName::default()
+            })
+        };
+        let columns = heading.names().iter().map(of).collect();
+
+        Ok(Self { heading, columns })
+    }
+
+    /// Converts a record to a line of ndjson. Returns `None` for an empty record.
+    pub(super) fn json(&self, record: &[u8]) -> Result<Option<String>, LineError> {
+        let Some(fields) = self.heading.fields(records::text(record)?)? else {
+            return Ok(None);
+        };
+
+        let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
+        for (column, field) in self.columns.iter().zip(fields) {
+            let value = RawValue::from_string(self.value(column, field))
+                .map_err(|_| LineError::with(&column.name, "invalid JSON"))?;
+            if line.insert(&column.name, value).is_some() {
+                return Err(LineError::with(&column.name, "appears twice in the header"));
+            }
+        }
+
+        serde_json::to_string(&line)
+            .map(Some)
+            .map_err(|error| error.to_string().into())
+    }
+
+    /// Converts a field to JSON.
+    ///
+    /// Quotes normally distinguish an empty string from NULL. Where they do not, the column
+    /// decides: only text can be empty, and a required column cannot be NULL.
+    fn value(&self, column: &ColumnName, field: Option<String>) -> String {
+        let text =
+            field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());
+        match text {
+            Some(text) if column.is_json => text,
+            // Data frames write integers with a trailing ".0".
+            Some(text) if !column.is_text => {
+                Value::from(text.strip_suffix(".0").unwrap_or(&text)).to_string()
+            }
+            Some(text) => Value::String(text).to_string(),
+            None if column.is_text && column.required => "\"\"".to_owned(),
+            None => "null".to_owned(),
+        }
+    }
+}

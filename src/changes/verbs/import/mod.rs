@@ -1,0 +1,278 @@
+//! The rules of `dlq import`.
+
+pub mod file;
+mod from_csv;
+pub mod validate;
+
+use std::collections::BTreeMap;
+use std::fs::File;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use self::file::ImportFile;
+use super::dead_letters::Author;
+use super::guards::rerun::{self, RerunGuard};
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::rerun::{Route, objections};
+use crate::domain::tables::{SourceTable, table_name};
+use crate::error::{Error, Result};
+use crate::flags::recorded;
+use crate::invocation::suggest::command;
+use crate::session::context::Context;
+use crate::store::service::dead_letters::copies::{self, Arrival};
+use crate::store::service::messages::rerun::of_exported;
+use crate::store::service::writes::imports;
+use crate::store::{AuditedTx, ReadTx};
+
+pub async fn scan(
+    context: &mut Context<'_>,
+    name: &str,
+    file: File,
+) -> Result<(ImportFile, Vec<Uuid>)> {
+    let columns = context
+        .store
+        .read(async |tx| copies::columns(tx).await)
+        .await?;
+    let progress = context.console.progress("reading dead letters", None);
+    ImportFile::scan(name, file, columns, &progress).await
+}
+
+/// Rebuilds the verb from a recorded plan.
+///
+/// Fails if the file is missing or has changed. An import from standard input needs the same input
+/// again.
+pub async fn importing(
+    parameters: &Value,
+    author: Author,
+    context: &mut Context<'_>,
+) -> Result<impl Verb + use<>> {
+    let ImportOptions {
+        file: name,
+        as_they_were,
+        content,
+    } = recorded::options(parameters)?;
+
+    if name == "-" && context.console.on_terminal() {
+        return Err(Error::usage(
+            "this import was planned from standard input and needs the same input again",
+        )
+        .hint("run the command again with `< FILE`"));
+    }
+
+    let file = file::open(&name, context.console).map_err(|error| {
+        error
+            .hint("move the file back to where it was when the import was planned")
+            .hint(format!(
+                "or run {} again; dead letters that already exist are left unchanged",
+                command!("dlq import FILE")
+            ))
+    })?;
+    let (lines, _) = scan(context, &name, file).await?;
+
+    if content != lines.digest() {
+        let what = file::display_name(&name);
+        return Err(Error::conflict(format!(
+            "{what} differs from the file used for the plan; nothing was changed"
+        )));
+    }
+
+    Ok(Importing {
+        lines,
+        name,
+        as_they_were,
+        rerun: RerunGuard::recorded(parameters),
+        author,
+    })
+}
+
+#[derive(Deserialize, Serialize)]
+struct ImportOptions {
+    file: String,
+    as_they_were: bool,
+    /// The digest of the file.
+    content: String,
+}
+
+pub struct Importing {
+    pub lines: ImportFile,
+    pub name: String,
+    pub as_they_were: bool,
+    pub rerun: RerunGuard,
+    pub author: Author,
+}
+
+impl Importing {
+    /// Checks the dead letters that the service would recover by itself. Those of purged streams
+    /// are never imported.
+    async fn check_rerun(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [Planned<Arrival>],
+    ) -> Result<()> {
+        rerun::refuse_purged(tx, planned).await?;
+        let runs = |item: &Planned<Arrival>| {
+            self.as_they_were
+                && item.objections.is_empty()
+                && item.facts.as_ref().is_some_and(|one| one.due)
+        };
+        let ids: Vec<Uuid> = planned
+            .iter()
+            .filter(|item| runs(item))
+            .map(|item| item.named)
+            .collect();
+        if ids.is_empty() {
+            return Ok(());
+        }
+
+        let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
+        for item in planned {
+            let known = evidence.get(&item.named);
+            item.objections.extend(
+                known
+                    .into_iter()
+                    .flat_map(|known| objections(known, Route::Recovery)),
+            );
+        }
+
+        Ok(())
+    }
+
+    fn judge(&self, id: Uuid, arrival: std::result::Result<Arrival, String>) -> Planned<Arrival> {
+        let arrival = match arrival {
+            Ok(arrival) => arrival,
+            Err(why) => {
+                let mut item =
+                    Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
+                item.objections
+                    .iter_mut()
+                    .for_each(|objection| objection.code = "malformed");
+                return item;
+            }
+        };
+
+        let mut objections = Vec::new();
+        if SourceTable::from_wh_name(&arrival.source_table).is_none() {
+            let unknown = format!("unknown source table '{}'", arrival.source_table);
+            objections.push(Objection::new("unknown-table", unknown));
+        }
+
+        match (arrival.there, arrival.same) {
+            (true, true) => objections.push(Objection::new(
+                "already-there",
+                "it already exists in the service",
+            )),
+            (true, false) => objections.push(Objection::new(
+                "differs",
+                "the service already has a different dead letter with this id, which is kept",
+            )),
+            _ => {}
+        }
+
+        let mut warnings = Vec::new();
+        let effect = match (arrival.open, self.as_they_were) {
+            (true, false) => "added and held",
+            (true, true) => {
+                warnings.push("the service may recover it immediately".to_owned());
+                "added unchanged"
+            }
+            (false, _) => "added unchanged (recovered or given up)",
+        };
+
+        Planned {
+            named: id,
+            target: Some(Target {
+                source_table: table_name(&arrival.source_table),
+                message_id: arrival.source_id,
+                dead_letter_id: Some(arrival.dead_letter_id),
+                stream_id: arrival.stream_id,
+            }),
+            objections,
+            warnings,
+            effect: effect.to_owned(),
+            facts: Some(arrival),
+        }
+    }
+}
+
+impl Verb for Importing {
+    type Facts = Arrival;
+
+    fn action(&self) -> Action {
+        Action::Import
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.rerun.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(ImportOptions {
+            file: self.name.clone(),
+            as_they_were: self.as_they_were,
+            content: self.lines.digest().to_owned()
+        })
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {
+        let mut planned = Vec::with_capacity(ids.len());
+        for portion in self.lines.portions(ids) {
+            let arrivals = copies::arrivals(tx, &self.lines.lines(portion)?).await?;
+            let mut items: Vec<_> = portion
+                .iter()
+                .zip(arrivals)
+                .map(|(id, arrival)| self.judge(*id, arrival))
+                .collect();
+            self.check_rerun(tx, &mut items).await?;
+
+            planned.append(&mut items);
+        }
+        Ok(planned)
+    }
+
+    /// There is no row to lock yet. One that is inserted concurrently is left alone.
+    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Arrival>)],
+    ) -> Result<Vec<Outcome>> {
+        let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
+        let mut came = BTreeMap::new();
+        for portion in self.lines.portions(&ids) {
+            let lines = self.lines.lines(portion)?;
+            let of_portion = items
+                .iter()
+                .filter(|(_, item)| portion.contains(&item.named));
+            let arrivals: Vec<&Arrival> = of_portion
+                .filter_map(|(_, item)| item.facts.as_ref())
+                .collect();
+            let hold = !self.as_they_were;
+            let entry = self.author.entry();
+
+            came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
+        }
+
+        let outcome = |item: &Planned<Arrival>| {
+            if let Some(after) = came.get(&item.named) {
+                return done(item, item.effect.clone(), after.clone());
+            }
+
+            Outcome {
+                code: Some("already-there".to_owned()),
+                message:
+                    "another session added it first, or the broker message already has a dead \
+                          letter"
+                        .to_owned(),
+                ..moved(item)
+            }
+        };
+
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}

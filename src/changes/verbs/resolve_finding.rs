@@ -1,0 +1,182 @@
+//! The rules of `finding resolve`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::finding::Finding;
+use crate::error::Result;
+use crate::store::operator::findings;
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct Resolving {
+    pub evidence: String,
+}
+
+impl Resolving {
+    /// Picks the finding with this id, or else the only open finding about it.
+    fn choose(id: Uuid, found: &[Finding]) -> Planned<Finding> {
+        let named: Vec<&Finding> = match found.iter().find(|finding| finding.finding_id == id) {
+            Some(finding) => vec![finding],
+            None => {
+                let about = |finding: &&Finding| {
+                    let id = id.to_string();
+                    finding.key == id || finding.saga_id.as_ref() == Some(&id)
+                };
+                let about: Vec<&Finding> = found.iter().filter(about).collect();
+                let open: Vec<&Finding> = about
+                    .iter()
+                    .copied()
+                    .filter(|finding| finding.is_open())
+                    .collect();
+
+                if open.is_empty() { about } else { open }
+            }
+        };
+
+        match named.as_slice() {
+            [] => Planned::unknown(id, "no finding matches this id"),
+            [finding] => Self::judge(id, finding),
+            several => {
+                let candidates: Vec<String> = several
+                    .iter()
+                    .map(|finding| {
+                        format!(
+                            "{} ({}, {})",
+                            finding.finding_id, finding.invariant, finding.state
+                        )
+                    })
+                    .collect();
+
+                let message = format!(
+                    "several findings match this id; specify one of: {}",
+                    candidates.join(", ")
+                );
+                Planned::ambiguous(id, message)
+            }
+        }
+    }
+
+    fn judge(id: Uuid, finding: &Finding) -> Planned<Finding> {
+        let mut objections = Vec::new();
+        match finding.state.as_str() {
+            "open" => {}
+            "resolved" => objections.push(Objection::new("resolved", "it is already resolved")),
+            _ => objections.push(Objection::new(
+                "closed",
+                "it is already closed because the latest check didn't find it",
+            )),
+        }
+
+        let mut warnings = Vec::new();
+        if finding.needs_approval {
+            warnings.push("this needs approval because money is at risk".to_owned());
+        }
+
+        Planned {
+            named: id,
+            target: Some(Target {
+                source_table: "finding".to_owned(),
+                message_id: finding.finding_id,
+                dead_letter_id: None,
+                stream_id: None,
+            }),
+            objections,
+            warnings,
+            effect: format!(
+                "resolved; {} for {} reopens only if it changes",
+                finding.key, finding.invariant
+            ),
+            facts: Some(finding.clone()),
+        }
+    }
+}
+
+/// Reads the findings that have one of these ids, or are about one.
+async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Finding>> {
+    let service = tx.capabilities().service.clone();
+    let keys: Vec<String> = ids.iter().map(Uuid::to_string).collect();
+    findings::named(tx, &[service], ids, &keys).await
+}
+
+impl Verb for Resolving {
+    type Facts = Finding;
+
+    fn action(&self) -> Action {
+        Action::Resolve
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!(self)
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Finding>>> {
+        let found = named(tx, ids).await?;
+        let mut seen: BTreeMap<Uuid, Uuid> = BTreeMap::new();
+        let choose = |id: &Uuid| {
+            let mut item = Self::choose(*id, &found);
+            if let Some(finding) = &item.facts
+                && let Some(first) = seen.insert(finding.finding_id, *id)
+            {
+                item.objections.push(Objection::new(
+                    "duplicate",
+                    format!("{first} refers to the same finding"),
+                ));
+            }
+            item
+        };
+
+        Ok(ids.iter().map(choose).collect())
+    }
+
+    fn rows(&self, item: &Planned<Finding>) -> Vec<Uuid> {
+        item.facts
+            .iter()
+            .map(|finding| finding.finding_id)
+            .collect()
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        let named = named(tx, ids).await?;
+        let found: Vec<Planned<Finding>> = ids.iter().map(|&id| Self::choose(id, &named)).collect();
+        let rows: Vec<Uuid> = found.iter().flat_map(|item| self.rows(item)).collect();
+        Ok(Locks::new(findings::lock(tx, &rows).await?, found))
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Finding>)],
+    ) -> Result<Vec<Outcome>> {
+        let known: Vec<(i32, &Finding)> = items
+            .iter()
+            .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
+            .collect();
+        let resolved = findings::resolve(tx, &known, &self.evidence).await?;
+        let outcome = |item: &Planned<Finding>| {
+            let finding = item
+                .facts
+                .as_ref()
+                .filter(|finding| resolved.contains(&finding.finding_id));
+
+            match finding {
+                Some(finding) => {
+                    let after = json!({"state": "resolved", "digest": finding.digest, "evidence": self.evidence});
+                    done(item, item.effect.clone(), after)
+                }
+                None => moved(item),
+            }
+        };
+
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}

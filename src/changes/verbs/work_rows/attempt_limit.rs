@@ -1,0 +1,87 @@
+//! Guards for rows that have used all their attempts. The next claim moves such a row to the dead
+//! letters without running it (facts §6.29).
+
+use clap::Args;
+use serde::{Deserialize, Serialize};
+
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::{Objection, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::flags::at_least::at_least;
+use crate::store::service::schema::capabilities::Capabilities;
+
+pub const RESET: &str = "--reset-attempts";
+
+// How to treat the attempt count of a row that will run again.
+#[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
+#[command(next_help_heading = "Guards")]
+pub struct CapFlags {
+    /// Reset the attempt count to zero
+    #[arg(long, conflicts_with = "keep_attempts")]
+    #[serde(default)]
+    pub reset_attempts: bool,
+    /// Keep the attempt count, even if the service then dead-letters the message without running it
+    #[arg(long)]
+    #[serde(default)]
+    pub keep_attempts: bool,
+    /// Maximum number of attempts the service makes
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    pub max_attempts: i32,
+}
+
+impl CapFlags {
+    pub fn given(self) -> Vec<&'static str> {
+        if self.reset_attempts {
+            vec![RESET]
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
+    pub fn check(self, item: &mut Planned<WorkRow>) {
+        let Some(row) = item.facts.as_ref() else {
+            return;
+        };
+        if !row.is_at_cap(self.max_attempts) {
+            return;
+        }
+
+        let fate = fate(row, self.max_attempts);
+        if self.keep_attempts {
+            item.warnings.push(fate);
+        } else {
+            let message = format!("{fate}; use --keep-attempts to allow this");
+            item.objections
+                .push(Objection::unless(RESET, "at-cap", message));
+        }
+    }
+}
+
+/// Describes what the next claim does to a row at the cap.
+pub fn fate(row: &WorkRow, cap: i32) -> String {
+    let what = if row.failures.is_some() {
+        "failures"
+    } else {
+        "attempts"
+    };
+
+    format!(
+        "it has used {} of {cap} {what}, so the service will dead-letter it without running it",
+        row.tries()
+    )
+}
+
+/// Describes what maintenance does to an inbox row past the cap, even if it is parked
+/// (facts §6.35).
+pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String> {
+    let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
+    (is_exhausted && schema.function("wh_drop_exhausted_inbox_rows")).then(|| {
+        format!(
+            "after {} attempts, the service's maintenance would dead-letter it even while parked; \
+             recovery would then run it",
+            row.attempts
+        )
+    })
+}

@@ -1,0 +1,265 @@
+//! How changing a row affects its stream: which followers it freezes or frees (facts §4).
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use super::rows;
+use crate::base::instant::Instant;
+use crate::domain::change::Planned;
+use crate::domain::followers::{self, QueuedRow, RemainingRows, RowsBehind};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::work_rows::followers as store;
+
+/// The queue of each affected stream, read once before any lock is taken.
+#[derive(Debug, Default)]
+pub struct Lines {
+    /// A table has no entry if its queues are too long to read.
+    lines: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
+    /// Rows whose own schedule lets them be claimed after the change.
+    due: RefCell<BTreeSet<Uuid>>,
+    /// Whether a row that waits to be grouped blocks what is behind it.
+    grouped_rows_block: Cell<bool>,
+}
+
+impl Lines {
+    /// Reads the queues of the planned rows, unless they are cached.
+    pub async fn look(&self, tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<()> {
+        if self.lines.borrow().is_some() {
+            return Ok(());
+        }
+
+        self.grouped_rows_block
+            .set(tx.capabilities().grouped_rows_block());
+        let mut lines = BTreeMap::new();
+        for table in WorkTable::ALL {
+            let of_table =
+                rows(planned.iter()).filter(|row| row.table == table && row.can_have_followers());
+            let streams: BTreeSet<Uuid> = of_table.filter_map(|row| row.stream_id).collect();
+            let streams: Vec<Uuid> = streams.into_iter().collect();
+            if let Some(line) = store::line(tx, table, &streams).await? {
+                lines.insert(table, line);
+            }
+        }
+
+        *self.lines.borrow_mut() = Some(lines);
+        Ok(())
+    }
+
+    /// Clears the cache for the next batch.
+    pub fn forget(&self) {
+        self.lines.take();
+        self.due.take();
+    }
+
+    fn of(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Option<RowsBehind> {
+        followers::behind(
+            self.lines.borrow().as_ref()?.get(&row.table)?,
+            row.message_id,
+            away,
+        )
+    }
+
+    /// The first few messages that wait behind this one. A promote records them, because rows leave
+    /// no trace of their order after they run.
+    pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
+        const FEW: usize = 5;
+
+        let lines = self.lines.borrow();
+        let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
+        let line = line.filter(|_| row.table != WorkTable::Perspective && self.stands_in_line(row));
+        let mut next = line.map_or_else(Vec::new, |line| {
+            followers::next_waiting(line, row.message_id, away)
+        });
+        next.truncate(FEW);
+        next
+    }
+
+    /// The warning before a row is scheduled for later: what it freezes, or that it freezes
+    /// nothing.
+    pub fn freezes(&self, row: &WorkRow) -> Option<String> {
+        row.stream_id?;
+        if row.coalesce_group.is_some() {
+            return None;
+        }
+
+        let stream = match row.table {
+            WorkTable::Inbox if row.is_unstored => "the later events of its stream",
+            WorkTable::Inbox => {
+                return Some(
+                    "it doesn't block its stream, so later messages can run before it".to_owned(),
+                );
+            }
+            WorkTable::Outbox => "its stream",
+            WorkTable::Perspective => "its stream in this projection",
+        };
+
+        match self.of(row, &BTreeSet::new()) {
+            Some(RowsBehind { rows: 0, .. }) => None,
+            Some(RowsBehind { rows, .. }) => Some(format!(
+                "blocks {stream}: {} behind it until it runs",
+                waiting(rows)
+            )),
+            None => Some(format!(
+                "blocks {stream}: any rows behind it wait until it runs (rows were not counted)"
+            )),
+        }
+    }
+
+    /// Describes what happens to the followers once this row and those in `away` are gone.
+    pub fn frees(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
+        if !self.stands_in_line(row) {
+            return "nothing is waiting behind it".to_owned();
+        }
+
+        match self.of(row, away) {
+            None => "unblocks any rows that only it was blocking (not counted)".to_owned(),
+            Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
+            Some(RowsBehind { blocks: false, .. }) => {
+                "it isn't blocking the rows behind it".to_owned()
+            }
+            Some(RowsBehind { rows, freed, .. }) if rows == freed => {
+                format!("unblocks the {} behind it", count(freed))
+            }
+            Some(RowsBehind {
+                rows,
+                freed: 0,
+                rest,
+                ..
+            }) => {
+                format!("the {} behind it {}", count(rows), not_freed(rows, rest))
+            }
+            Some(RowsBehind {
+                rows, freed, rest, ..
+            }) => {
+                let left = rows - freed;
+                let others = if left == 1 {
+                    "the other one"
+                } else {
+                    "the others"
+                };
+
+                format!(
+                    "unblocks {freed} of the {} behind it; {others} {}",
+                    count(rows),
+                    not_freed(left, rest)
+                )
+            }
+        }
+    }
+
+    /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees)
+    /// says it.
+    pub fn frees_any(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> bool {
+        let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
+        self.stands_in_line(row) && self.of(row, away).is_none_or(freed)
+    }
+
+    /// Notes whether the row is due after the change. A row that is due blocks no other.
+    pub fn expect(&self, row: &WorkRow, due: bool) {
+        let mut expected = self.due.borrow_mut();
+        if due {
+            expected.insert(row.message_id)
+        } else {
+            expected.remove(&row.message_id)
+        };
+    }
+
+    /// Warns about rows that stay blocked even after all ready items are changed.
+    pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        let due = self.due.borrow();
+        let claimable: BTreeSet<Uuid> = ready(planned, overrides)
+            .map(|row| row.message_id)
+            .filter(|id| due.contains(id))
+            .collect();
+
+        for item in planned {
+            let blocked = item
+                .facts
+                .as_ref()
+                .and_then(|row| self.still_blocked(row, &claimable));
+            item.warnings.extend(blocked);
+        }
+    }
+
+    /// Whether the row can block its stream.
+    ///
+    /// In most eras, a row that waits to be grouped cannot (facts §6.16).
+    fn stands_in_line(&self, row: &WorkRow) -> bool {
+        let in_line = row.coalesce_group.is_none() || self.grouped_rows_block.get();
+        row.can_have_followers() && in_line
+    }
+
+    /// Describes the earlier rows that still block this one, ignoring those that the same change
+    /// makes `claimable`.
+    fn still_blocked(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
+        // A row that waits to be grouped is never blocked by another.
+        if !self.stands_in_line(row) || row.coalesce_group.is_some() {
+            return None;
+        }
+
+        match self.of(row, claimable) {
+            None => Some(
+                "it may still be blocked by earlier rows in its stream (not checked)".to_owned(),
+            ),
+            Some(RowsBehind { blockers: 0, .. }) => None,
+            Some(RowsBehind { blockers, .. }) => Some(format!(
+                "still blocked by {} ahead of it in its stream",
+                count(blockers)
+            )),
+        }
+    }
+}
+
+/// The rows that will change under the given override flags.
+pub fn ready<'a>(
+    planned: &'a [Planned<WorkRow>],
+    overrides: &'a [&'static str],
+) -> impl Iterator<Item = &'a WorkRow> {
+    rows(planned.iter().filter(move |item| item.ready(overrides)))
+}
+
+/// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.
+fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
+    let Some(RemainingRows { rows, first, until }) = rest else {
+        return if left == 1 { "is leased" } else { "are leased" }.to_owned();
+    };
+
+    let wait = if left == 1 {
+        "still waits for"
+    } else {
+        "still wait for"
+    };
+    let until = match until {
+        Some(Instant::Infinity) => ", which is parked".to_owned(),
+        Some(time) => format!(" until {}", time.rfc3339()),
+        None => String::new(),
+    };
+    let several = if rows == 1 {
+        String::new()
+    } else {
+        format!("{rows} rows, starting with ")
+    };
+
+    format!("{wait} {several}{first}{until}")
+}
+
+fn count(rows: u64) -> String {
+    if rows == 1 {
+        "1 row".to_owned()
+    } else {
+        format!("{rows} rows")
+    }
+}
+
+fn waiting(rows: u64) -> String {
+    if rows == 1 {
+        "1 row waits".to_owned()
+    } else {
+        format!("{rows} rows wait")
+    }
+}

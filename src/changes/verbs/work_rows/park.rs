@@ -1,0 +1,201 @@
+//! The rules of `park`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::changes::verbs::work_rows::followers::Lines;
+use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
+use crate::changes::verbs::work_rows::{self, attempt_limit};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded::{self, overrides};
+use crate::flags::time::Moment;
+use crate::store::operator::bulk::Members;
+use crate::store::{AuditedTx, ReadTx};
+
+/// The recorded end of a park without `--until`.
+const FOR_EVER: &str = "infinity";
+
+#[derive(Deserialize, Serialize)]
+pub struct ParkOptions {
+    until: Option<String>,
+}
+
+impl ParkOptions {
+    pub fn moment(self) -> Result<Moment> {
+        Moment::new(
+            "the plan's --until",
+            self.until.filter(|until| until != FOR_EVER),
+            work_rows::PLAN_ANEW,
+        )
+    }
+}
+
+overrides! {
+    #[command(next_help_heading = "Guards")]
+    pub struct ResetFlag {
+        /// Reset the number of attempts, so that the service's maintenance doesn't dead-letter the
+        /// message
+        reset_attempts = "reset-attempts",
+    }
+}
+
+pub struct Parking {
+    until: Moment,
+    retention: RetentionFlag,
+    reset: ResetFlag,
+    guards: work_rows::Guards,
+    lines: Lines,
+}
+
+impl Parking {
+    pub fn new(
+        until: Moment,
+        retention: RetentionFlag,
+        reset: ResetFlag,
+        guards: work_rows::Guards,
+    ) -> Self {
+        Self {
+            until,
+            retention,
+            reset,
+            guards,
+            lines: Lines::default(),
+        }
+    }
+
+    fn until(&self) -> Instant {
+        self.until.at().unwrap_or(Instant::Infinity)
+    }
+}
+
+impl Verb for Parking {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Park
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.retention.given());
+        overrides.extend(self.reset.given());
+        overrides
+    }
+
+    fn parameters(&self) -> Value {
+        let until = self.until.recorded().unwrap_or_else(|| FOR_EVER.to_owned());
+        recorded::merge([
+            json!(ParkOptions { until: Some(until) }),
+            self.guards.parameters(),
+        ])
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        // Parking until a time changes the schedule of a parked row too.
+        if self.until.recorded().is_some() {
+            selected
+        } else {
+            selected.without([NoOp::Parked])
+        }
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        self.until.fix(tx.now())?;
+        let until = self.until();
+        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+
+        let retention = retention::of(tx, &planned).await?;
+        let now = tx.now();
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
+
+            item.effect = match until {
+                Instant::Infinity => "parked; it will not run until it is unparked".to_owned(),
+                time => format!("parked until {}", time.rfc3339()),
+            };
+
+            if row.parked() && until == Instant::Infinity {
+                item.objections
+                    .push(Objection::new("parked", "it is already parked"));
+            }
+
+            // Parking until a time can make a row run sooner: it may be scheduled for later, or be
+            // under a lease.
+            let kept =
+                row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
+            if until != Instant::Infinity && kept {
+                item.objections.extend(work_rows::at_most_once(row));
+            }
+
+            item.objections
+                .extend(work_rows::state_missing(row, self.guards.table()));
+            item.objections.extend(work_rows::coalescing(row));
+            item.warnings.extend(self.lines.freezes(row));
+
+            if let Some(fate) = attempt_limit::fate_while_parked(row, tx.capabilities()) {
+                let promote = work_rows::instead("promote", row.message_id, self.guards.table());
+                let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
+                item.objections
+                    .push(Objection::unless(attempt_limit::RESET, "past-cap", message));
+            } else if until != Instant::Infinity
+                && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+                && !self.reset.reset_attempts
+            {
+                item.warnings
+                    .push(attempt_limit::fate(row, DEFAULT_MAX_ATTEMPTS));
+            }
+
+            retention::check(item, Some(until), retention, now, self.guards.table());
+        }
+
+        Ok(planned)
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work_rows::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.until.fix(tx.now())?;
+        let found = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        work_rows::reschedule(
+            tx,
+            items,
+            self.reset.reset_attempts,
+            &Renewals::default(),
+            |_| Some(self.until()),
+        )
+        .await
+    }
+}

@@ -1,0 +1,630 @@
+//! The rules of `promote`: which reason, generation and fate each new dead letter gets.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::changes::verbs::dead_letters::Author;
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::followers::{self, Lines};
+use crate::changes::{self, Locks, OnLocked, Subject, Verb, done};
+use crate::domain::backoff::{self, DEFAULT_MAX_ATTEMPTS, Wait};
+use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::status::Disposition;
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::work_row::WorkRow;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::recorded;
+use crate::invocation::suggest::command;
+use crate::store::operator::images;
+use crate::store::postgres::quoting::quoted;
+use crate::store::service::dead_letters::{self, ResolvedLetter};
+use crate::store::service::writes::dispositions::{self, Decision, LetterState};
+use crate::store::service::writes::linked;
+use crate::store::service::writes::progress::{self, Progress};
+use crate::store::service::writes::promotion::{self, Move};
+use crate::store::service::writes::wakeups::{self, Notified};
+use crate::store::{AuditedTx, ReadTx};
+
+/// What happens to the new dead letters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Fate {
+    /// Held, even across a deploy.
+    Hold,
+    GiveUp,
+    /// Left to the service's own recovery.
+    Service,
+}
+
+#[derive(Clone, Deserialize, Serialize)]
+#[serde(default)]
+pub struct PromoteOptions {
+    pub failure_reason: Option<FailureReason>,
+    pub generation: Option<String>,
+    pub max_attempts: i32,
+    pub fate: Fate,
+    /// The items are whole tails of streams, each listed from its last message to its first.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub with_followers: bool,
+}
+
+impl Default for PromoteOptions {
+    fn default() -> Self {
+        Self {
+            failure_reason: None,
+            generation: None,
+            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            fate: Fate::Hold,
+            with_followers: false,
+        }
+    }
+}
+
+pub struct Promoting {
+    /// For the notes of the dead letters.
+    author: Author,
+    options: PromoteOptions,
+    /// Taken from the options, or looked up on first use.
+    generation: OnceCell<String>,
+    guards: work_rows::Guards,
+    lines: Lines,
+}
+
+impl Promoting {
+    pub fn new(author: Author, options: PromoteOptions, guards: work_rows::Guards) -> Self {
+        let generation = options
+            .generation
+            .clone()
+            .map_or_else(OnceCell::new, OnceCell::from);
+
+        Self {
+            author,
+            options,
+            generation,
+            guards,
+            lines: Lines::default(),
+        }
+    }
+
+    /// Chooses the failure reason as the service would, because its recovery policy depends on the
+    /// reason.
+    fn reason(&self, row: &WorkRow) -> FailureReason {
+        let own = row.failure_reason.unwrap_or(FailureReason::UNKNOWN);
+        let spent = row.tries() >= self.options.max_attempts;
+        self.options.failure_reason.unwrap_or(if spent {
+            FailureReason::MAX_ATTEMPTS_EXCEEDED
+        } else {
+            own
+        })
+    }
+
+    async fn find_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
+        if self.generation.get().is_none() {
+            let found = match promotion::generation(tx).await? {
+                Some(found) => found,
+                None => return Err(no_generation(tx).await?),
+            };
+            self.generation.get_or_init(|| found);
+        }
+        Ok(())
+    }
+
+    fn generation(&self) -> &str {
+        self.generation.get().map_or("", String::as_str)
+    }
+
+    /// Describes the effect on a row and its followers, given that the rows in `away` are promoted
+    /// too.
+    fn effect(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
+        let fate = match self.options.fate {
+            Fate::Hold => "held",
+            Fate::GiveUp => "given up",
+            Fate::Service => "left for the service to recover",
+        };
+
+        format!(
+            "{fate} as {}, generation {}; {}",
+            self.reason(row),
+            self.generation(),
+            self.lines.frees(row, away)
+        )
+    }
+
+    /// Moves the rows of one table, and adds the results to `moved`.
+    async fn move_table(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        table: WorkTable,
+        rows: &[(i32, &WorkRow)],
+        moved: &mut MoveResults,
+    ) -> Result<()> {
+        let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
+        let change = Move {
+            ids: rows.iter().map(|(_, row)| row.message_id).collect(),
+            dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
+            failure_reasons: rows
+                .iter()
+                .map(|(_, row)| self.reason(row).as_i32())
+                .collect(),
+        };
+        images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
+
+        let others = linked::look(tx, &change.ids).await?;
+        moved.others.extend(
+            others
+                .into_iter()
+                .filter_map(|other| Some((message_of(&other)?, other))),
+        );
+
+        let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
+        moved.progress.read(tx, events).await?;
+        let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
+        let done: Vec<&WorkRow> = rows
+            .iter()
+            .map(|(_, row)| *row)
+            .filter(|row| !refused.contains_key(&row.message_id))
+            .collect();
+        let letters: BTreeMap<Uuid, Uuid> =
+            change.ids.into_iter().zip(change.dead_letter_ids).collect();
+        moved.letters.extend(
+            done.iter()
+                .filter_map(|row| letters.get_key_value(&row.message_id)),
+        );
+        moved.refused.extend(refused);
+
+        let freed: Vec<Option<Uuid>> = done
+            .iter()
+            .filter(|row| row.can_have_followers())
+            .map(|row| row.stream_id)
+            .collect();
+
+        if !freed.is_empty() {
+            moved
+                .notified
+                .insert(table, wakeups::work(tx, table, &freed).await?);
+        }
+
+        Ok(())
+    }
+}
+
+/// Builds the error for an unknown generation.
+///
+/// Only dead letters show how a service names its builds. Most services use Whizbang's default,
+/// which is good enough for a hint but not safe to assume.
+async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
+    let hint = match promotion::library_version(tx).await? {
+        Some(version) => {
+            format!(
+                "use `--generation whizbang/{version}`, unless the service uses its own build names"
+            )
+        }
+        None => format!(
+            "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
+             `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows \
+             the version",
+            quoted(&tx.capabilities().service)
+        ),
+    };
+
+    Ok(Error::usage(
+        "can't determine the service's generation because no dead letter records it yet",
+    )
+    .hint(hint))
+}
+
+const UNORDERED: &str =
+    "the service may requeue it out of order with the other messages of its stream";
+const OVERTAKEN: &str =
+    "it will run out of order if it is replayed after the messages behind it have run";
+
+/// Warns if the row is delayed in a way that a replay would not restore.
+///
+/// A back-off does not count, because it is short and meant to end.
+fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
+    let planned = backoff::explain(row.tries(), row.status.is_failed(), row.scheduled_for, now)
+        == Wait::Planned;
+    let what = match row.scheduled_for {
+        _ if row.coalesce_group.is_some() => work_rows::coalesces(row)?,
+        Some(Instant::Infinity) => "it is parked".to_owned(),
+        Some(time) if planned => format!("it is scheduled for {}", time.rfc3339()),
+        _ => return None,
+    };
+
+    Some(match row.at_most_once {
+        Some(_) => {
+            format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`")
+        }
+        None => format!("{what}; after a replay it could run immediately"),
+    })
+}
+
+/// Objects to the rows that have a follower which stays in the queue, because it would run without
+/// them.
+fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    let mut staying = BTreeMap::new();
+    for item in planned {
+        let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else {
+            continue;
+        };
+        let Some(stream) = row.stream_id else {
+            continue;
+        };
+
+        let queue = (row.table, stream, row.perspective_name.clone());
+
+        if !item.ready(overrides) {
+            staying.entry(queue).or_insert(row.message_id);
+        } else if let Some(follower) = staying.get(&queue) {
+            let message =
+                format!("its follower {follower} can't be promoted, and would run without it");
+            item.objections
+                .push(Objection::new("follower-stays", message));
+        }
+    }
+}
+
+/// Explains why a row could never be replayed: a projection needs a stream and an event. `gone`
+/// lists the missing events.
+fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str> {
+    if row.table != WorkTable::Perspective {
+        return None;
+    }
+
+    match (
+        row.stream_id.filter(|stream| !stream.is_nil()),
+        row.event_id,
+    ) {
+        (None, _) => Some("its stream id is missing or all zeros"),
+        (_, None) => Some("it has no event id"),
+        (_, Some(event)) => gone
+            .contains(&event)
+            .then_some("its event is not in the event store"),
+    }
+}
+
+/// The results of the move, across all tables.
+#[derive(Default)]
+struct MoveResults {
+    /// Dead letters by message.
+    letters: BTreeMap<Uuid, Uuid>,
+    /// The reason for each message that was not moved.
+    refused: BTreeMap<Uuid, String>,
+    /// The workers that were woken.
+    notified: BTreeMap<WorkTable, Notified>,
+    /// Message ids and before-images of other dead letters, which the service settles when their
+    /// message is moved.
+    others: Vec<(Uuid, Value)>,
+    /// The progress of collective events before the move marked it as abandoned.
+    progress: Progress,
+}
+
+/// Reads the message id from the image of a dead letter.
+fn message_of(letter: &Value) -> Option<Uuid> {
+    letter["source_id"].as_str()?.parse().ok()
+}
+
+impl Verb for Promoting {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Promote
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        self.guards.given()
+    }
+
+    fn parameters(&self) -> Value {
+        let options = PromoteOptions {
+            generation: self.generation.get().cloned(),
+            ..self.options.clone()
+        };
+        recorded::merge([json!(options), self.guards.parameters()])
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        tx.capabilities().require_dead_letters()?;
+        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
+        work_rows::warn_about_parked(tx, &mut planned).await?;
+        self.lines.look(tx, &planned).await?;
+
+        let ids: Vec<Uuid> = work_rows::rows(planned.iter())
+            .map(|row| row.message_id)
+            .collect();
+        let mut earlier = BTreeMap::new();
+        if !ids.is_empty() {
+            self.find_generation(tx).await?;
+            earlier = dead_letters::named(tx, &ids).await?;
+        }
+
+        let events: Vec<Uuid> = work_rows::rows(planned.iter())
+            .filter_map(|row| row.event_id)
+            .collect();
+        let gone = promotion::events_gone(tx, &events).await?;
+        let recovery = tx.capabilities().recovery();
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
+
+            let comes_back = |found: &&ResolvedLetter| {
+                let letter = &found.letter;
+                let source = SourceTable::from_wh_name(&letter.source_table);
+                letter.source_id == row.message_id
+                    && source.is_some_and(|source| source.replay_table() == row.table)
+                    && letter.next(recovery).comes_back()
+            };
+
+            let earlier = earlier.remove(&row.message_id).unwrap_or_default();
+            for odd in &earlier.unreadable {
+                item.warnings.push(format!(
+                    "can't tell whether the service will requeue it from its earlier dead letter \
+                     {}",
+                    odd.sentence()
+                ));
+            }
+
+            for found in earlier.found.iter().filter(comes_back) {
+                let letter = found.letter.dead_letter_id;
+                let will = found.letter.next(recovery).certainty();
+                item.warnings.push(format!(
+                    "the service {will} requeue it from its earlier dead letter {letter}, unless \
+                     you also hold that one with {}",
+                    command!("dlq hold {letter}")
+                ));
+            }
+
+            if row.state_missing {
+                item.objections.push(Objection::new(
+                    "state-missing",
+                    format!(
+                        "its wh_inbox_state row is missing, so the service's function would \
+                         destroy the message; run {} first to create the row",
+                        work_rows::instead("retry", row.message_id, self.guards.table())
+                    ),
+                ));
+            }
+
+            if item
+                .objections
+                .iter()
+                .any(|objection| objection.code == "leased")
+            {
+                item.warnings.push(
+                    "an instance may still process it, so a replay could run it twice".to_owned(),
+                );
+            }
+
+            if self.options.fate == Fate::Service {
+                item.objections.extend(work_rows::at_most_once(row));
+                if row.stream_id.is_some() {
+                    item.warnings.push(UNORDERED.to_owned());
+                }
+            }
+
+            if recovery.follows_message && self.options.fate == Fate::Service {
+                let parked = row.scheduled_for == Some(Instant::Infinity);
+                item.warnings.extend(parked.then(|| {
+                    "it is parked and will stay parked when the service requeues it".to_owned()
+                }));
+            } else {
+                item.warnings.extend(lost_delay_warning(row, tx.now()));
+            }
+
+            if let Some(why) = why_unreplayable(row, &gone) {
+                item.warnings
+                    .push(format!("it can't be replayed after it is promoted: {why}"));
+            }
+        }
+
+        Ok(planned)
+    }
+
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        if self.options.with_followers {
+            keep_ahead_of_skipped_followers(planned, overrides);
+        }
+
+        let away = followers::ready(planned, overrides)
+            .map(|row| row.message_id)
+            .collect();
+
+        for item in planned {
+            let Some(row) = &item.facts else { continue };
+            item.effect = self.effect(row, &away);
+            if self.options.fate != Fate::GiveUp
+                && row.table != WorkTable::Perspective
+                && self.lines.frees_any(row, &away)
+            {
+                item.warnings.push(OVERTAKEN.to_owned());
+            }
+        }
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work_rows::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        tx.capabilities().require_dead_letters()?;
+        let found = work_rows::locate(tx, ids, &self.guards).await?;
+        // Ask for a missing generation before waiting for a lock.
+        if found.iter().any(|item| item.facts.is_some()) {
+            self.find_generation(tx).await?;
+        }
+        work_rows::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        let mut moved = MoveResults::default();
+        for table in WorkTable::ALL {
+            let rows: Vec<(i32, &WorkRow)> = items
+                .iter()
+                .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
+                .filter(|(_, row)| row.table == table)
+                .collect();
+            if !rows.is_empty() {
+                self.move_table(tx, table, &rows, &mut moved).await?;
+            }
+        }
+
+        let letters: Vec<Uuid> = moved.letters.values().copied().collect();
+        promotion::correct_texts(tx, &letters).await?;
+        let left = self.settle(tx, &letters).await?;
+        promotion::check(tx, &letters).await?;
+
+        // A dry run is rolled back, so its dead letter ids would refer to nothing.
+        let named = !tx.is_dry_run();
+        let away = moved.letters.keys().copied().collect();
+        Ok(items
+            .iter()
+            .map(|(_, item)| self.outcome(item, &moved, &away, &left, named))
+            .collect())
+    }
+}
+
+impl Promoting {
+    /// Applies the fate to the new dead letters, and returns their final state.
+    ///
+    /// A new dead letter is otherwise due for the service's own recovery at once (facts §6.21).
+    async fn settle(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        ids: &[Uuid],
+    ) -> Result<BTreeMap<Uuid, LetterState>> {
+        let named = dead_letters::named(tx, ids).await?;
+        let letters: Vec<_> = named
+            .values()
+            .flat_map(|named| &named.found)
+            .map(|found| (&found.letter, None))
+            .collect();
+        let entry = self.author.entry();
+        let kept = match self.options.fate {
+            Fate::Hold => Some((Decision::Hold, Disposition::HOLD_INDEFINITELY)),
+            Fate::GiveUp => Some((Decision::GiveUp, Disposition::MARK_PERMANENTLY_FAILED)),
+            Fate::Service => None,
+        };
+        let settled = match kept {
+            Some((decision, disposition)) => {
+                dispositions::decide(tx, decision, &letters, disposition, entry).await?
+            }
+            None => dispositions::note(tx, ids, entry).await?,
+        };
+
+        if settled.len() != ids.len() {
+            return Err(Error::new(
+                ExitStatus::Failed,
+                format!(
+                    "could not set the status of every new dead letter; {}",
+                    tx.lost()
+                ),
+            )
+            .hint(format!(
+                "the service's functions don't behave as this command expects; run {}",
+                command!("doctor")
+            )));
+        }
+
+        Ok(settled)
+    }
+
+    /// Builds the outcome of a row. It includes the dead letter's id only if `named` is set.
+    fn outcome(
+        &self,
+        item: &Planned<WorkRow>,
+        moved: &MoveResults,
+        away: &BTreeSet<Uuid>,
+        left: &BTreeMap<Uuid, LetterState>,
+        named: bool,
+    ) -> Outcome {
+        let Some(row) = item.facts.as_ref() else {
+            return changes::moved(item);
+        };
+        let Some(&letter) = moved.letters.get(&row.message_id) else {
+            let why = moved
+                .refused
+                .get(&row.message_id)
+                .cloned()
+                .unwrap_or_default();
+            let code = Some("not-moved".to_owned());
+
+            return Outcome {
+                result: ItemResult::Failed,
+                code,
+                ..done(item, why, Value::Null)
+            };
+        };
+
+        let left = left.get(&letter).map(|left| &left.state);
+        let reason = self.reason(row);
+        let mut message = self.effect(row, away);
+        if self.options.fate == Fate::Service {
+            let recoveries = left
+                .and_then(|left| left["recovery_attempts"].as_i64())
+                .unwrap_or_default();
+            let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
+            let when = match step {
+                PolicyStep::Recover { .. } => "; it is due immediately",
+                PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
+            };
+
+            message.push_str(&format!("; {}{when}", step.sentence(reason)));
+        }
+
+        let letter = named.then_some(letter);
+        if let Some(letter) = letter {
+            message = format!("dead letter {letter}, {message}");
+        }
+
+        let mut after = json!({
+            "dead_letter_id": letter, "failure_reason": reason, "generation": self.generation(),
+            "at_most_once": row.at_most_once.is_some(), "left": left,
+        });
+        let others = moved
+            .others
+            .iter()
+            .filter(|(message, _)| *message == row.message_id);
+        let others: Vec<&Value> = others.map(|(_, other)| other).collect();
+        if !others.is_empty() {
+            after["others"] = json!(others);
+        }
+
+        let followers = self.lines.next_waiting(row, away);
+        if !followers.is_empty() {
+            after["followers"] = json!(followers);
+        }
+
+        moved.progress.record(progress::event_of(row), &mut after);
+        let mut outcome = done(
+            item,
+            work_rows::with_notified(&message, moved.notified.get(&row.table)),
+            after,
+        );
+        if let Some(target) = &mut outcome.target {
+            target.dead_letter_id = letter;
+        }
+
+        outcome
+    }
+}

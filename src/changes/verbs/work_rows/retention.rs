@@ -1,0 +1,155 @@
+//! The service deletes an unleased inbox row some days after receiving it, even if it never ran
+//! (facts §6.11).
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::{instead, rows};
+use crate::base::instant::Instant;
+use crate::domain::change::{Objection, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::store::service::service_settings;
+use crate::store::service::writes::schedules;
+use crate::store::{AuditedTx, ReadTx};
+
+pub const ACCEPT_DELETION: &str = "--accept-deletion";
+/// How long before its deletion a row has to be due, so that an instance can still claim it.
+const MARGIN: Duration = Duration::from_secs(86_400);
+
+overrides! {
+    // For verbs that end a lease, because the service deletes only unleased rows.
+    #[command(next_help_heading = "Guards")]
+    pub struct RetentionFlag {
+        /// Also inbox messages that the service deletes before their time comes
+        accept_deletion = "accept-deletion",
+    }
+}
+
+/// The service's inbox retention, or unlimited if no item is an inbox row.
+///
+/// A setting that is not a valid duration is a configuration error (78).
+pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Duration> {
+    if rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
+        service_settings::stuck_inbox_retention(tx).await
+    } else {
+        Ok(Duration::MAX)
+    }
+}
+
+/// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete
+/// them before they run. Planning fills this set.
+#[derive(Debug, Default)]
+pub struct Renewals(RefCell<BTreeSet<Uuid>>);
+
+impl Renewals {
+    /// Like [`check`], but renews the row instead if the service would then keep it until `due`.
+    ///
+    /// A row that has more than half of its retention left by then is not renewed.
+    pub fn check(
+        &self,
+        item: &mut Planned<WorkRow>,
+        due: Option<Instant>,
+        retention: Duration,
+        now: Instant,
+        table: Option<WorkTable>,
+    ) {
+        let Some(row) = item
+            .facts
+            .as_ref()
+            .filter(|row| row.table == WorkTable::Inbox)
+        else {
+            return;
+        };
+
+        let runs = due.map_or(now, |due| due.max(now));
+        let young = row.created_at > runs.saturating_sub(retention / 2);
+        let helps = runs <= now.saturating_add(retention).saturating_sub(MARGIN);
+        if young || !helps {
+            self.0.borrow_mut().remove(&row.message_id);
+            return check(item, due, retention, now, table);
+        }
+
+        self.0.borrow_mut().insert(row.message_id);
+        item.effect
+            .push_str("; received_at is reset to now so that the service doesn't delete it first");
+    }
+
+    pub fn has(&self, row: &WorkRow) -> bool {
+        row.table == WorkTable::Inbox && self.0.borrow().contains(&row.message_id)
+    }
+
+    /// Sets the new `received_at` on the rows that were `changed`.
+    pub async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        rows: impl Iterator<Item = &WorkRow>,
+        changed: &BTreeSet<Uuid>,
+    ) -> Result<()> {
+        let rows = rows.filter(|row| self.has(row)).map(|row| row.message_id);
+        let ids: Vec<Uuid> = rows.filter(|id| changed.contains(id)).collect();
+        if ids.is_empty() {
+            return Ok(());
+        }
+        let now = tx.now();
+        schedules::renew(tx, &ids, now).await
+    }
+}
+
+/// Objects if the service would delete an inbox row before `due` or shortly after.
+///
+/// Only warns if the row is due now (`None`, or a past time). `table` is the value of `--table`.
+pub fn check(
+    item: &mut Planned<WorkRow>,
+    due: Option<Instant>,
+    retention: Duration,
+    now: Instant,
+    table: Option<WorkTable>,
+) {
+    let Some(row) = &item.facts else { return };
+    match fate(row, due, retention, now, table) {
+        Some(message) if due.is_some_and(|due| due > now) => {
+            item.objections
+                .push(Objection::unless(ACCEPT_DELETION, "deletion", message));
+        }
+        warning => item.warnings.extend(warning),
+    }
+}
+
+/// Describes the deletion, if it would come before the row is due or shortly after.
+pub fn fate(
+    row: &WorkRow,
+    due: Option<Instant>,
+    retention: Duration,
+    now: Instant,
+    table: Option<WorkTable>,
+) -> Option<String> {
+    let deleted = row.created_at.saturating_add(retention);
+    let due = due.map_or(now, |due| due.max(now));
+    if row.table != WorkTable::Inbox || due <= deleted.saturating_sub(MARGIN) {
+        return None;
+    }
+
+    let deleted_at = deleted.rfc3339();
+    Some(if due > now {
+        let promote = instead("promote", row.message_id, table);
+        format!(
+            "the service will delete this inbox row after {deleted_at}, even if it is unprocessed; \
+             use {promote} to keep it permanently"
+        )
+    } else if deleted > now {
+        format!(
+            "the service will delete this inbox row after {deleted_at} unless an instance claims \
+             it first"
+        )
+    } else {
+        "it is past the service's retention period, so the next maintenance run will delete it \
+         unless an instance claims it first"
+            .to_owned()
+    })
+}

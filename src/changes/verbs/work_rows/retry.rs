@@ -1,0 +1,171 @@
+//! The rules of `retry`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::verbs::guards::rerun::{self, RerunGuard};
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::followers::Lines;
+use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded;
+use crate::flags::time::Moment;
+use crate::store::{AuditedTx, ReadTx};
+
+#[derive(Deserialize, Serialize)]
+pub struct RetryOptions {
+    pub at: Option<String>,
+}
+
+impl RetryOptions {
+    pub fn moment(self) -> Result<Moment> {
+        Moment::new("the plan's --at", self.at, work_rows::PLAN_ANEW)
+    }
+}
+
+pub struct Retrying {
+    at: Moment,
+    retention: RetentionFlag,
+    renewals: Renewals,
+    cap: CapFlags,
+    guards: work_rows::Guards,
+    rerun: RerunGuard,
+    lines: Lines,
+}
+
+impl Retrying {
+    pub fn new(
+        at: Moment,
+        cap: CapFlags,
+        retention: RetentionFlag,
+        guards: work_rows::Guards,
+        rerun: RerunGuard,
+    ) -> Self {
+        Self {
+            at,
+            cap,
+            retention,
+            guards,
+            rerun,
+            renewals: Renewals::default(),
+            lines: Lines::default(),
+        }
+    }
+}
+
+impl Verb for Retrying {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Retry
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.rerun.given());
+        overrides.extend(self.retention.given());
+        overrides.extend(self.cap.given());
+        overrides
+    }
+
+    fn parameters(&self) -> Value {
+        recorded::merge([
+            json!(self.cap),
+            json!(RetryOptions {
+                at: self.at.recorded()
+            }),
+            self.guards.parameters(),
+        ])
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        let now = tx.now();
+        let at = self.at.fix(now)?;
+        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+
+        let retention = retention::of(tx, &planned).await?;
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
+
+            item.effect = match at {
+                Some(time) => format!("can run from {}", time.rfc3339()),
+                None => "can run now".to_owned(),
+            };
+
+            if row.state_missing {
+                item.effect
+                    .push_str("; its missing wh_inbox_state row is created");
+            }
+
+            self.lines.expect(row, at.is_none());
+            item.objections.extend(work_rows::at_most_once(row));
+            item.objections.extend(work_rows::coalescing(row));
+            if at.is_some() {
+                item.warnings.extend(self.lines.freezes(row));
+            }
+
+            item.warnings
+                .extend(work_rows::claim_warning(row, tx.capabilities()));
+            self.renewals
+                .check(item, at, retention, now, self.guards.table());
+            self.cap.check(item);
+        }
+
+        rerun::check_work_rows(tx, &mut planned, |row| {
+            row.parked().then_some((row.table, row.message_id))
+        })
+        .await?;
+        work_rows::warn_about_parked(tx, &mut planned).await?;
+        Ok(planned)
+    }
+
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        if self.at.at().is_none() {
+            self.lines.warn_of_blockers(planned, overrides);
+        }
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work_rows::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.at.fix(tx.now())?;
+        let found = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock
+        // is behind.
+        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| {
+            self.at.at()
+        })
+        .await
+    }
+}

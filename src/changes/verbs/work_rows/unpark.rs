@@ -1,0 +1,208 @@
+//! The rules of `unpark`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::changes::verbs::guards::rerun::{self, RerunGuard};
+use crate::changes::verbs::work_rows;
+use crate::changes::verbs::work_rows::attempt_limit::CapFlags;
+use crate::changes::verbs::work_rows::followers::Lines;
+use crate::changes::verbs::work_rows::retention::{self, Renewals, RetentionFlag};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded;
+use crate::store::operator::bulk::Members;
+use crate::store::service::work_rows::parks::{self, Park};
+use crate::store::{AuditedTx, ReadTx};
+
+pub struct Unparking {
+    lines: Lines,
+    cap: CapFlags,
+    retention: RetentionFlag,
+    renewals: Renewals,
+    guards: work_rows::Guards,
+    rerun: RerunGuard,
+}
+
+/// The schedule that a parked row returns to.
+struct RestoredSchedule {
+    scheduled_for: Option<Instant>,
+    effect: String,
+}
+
+/// Finds the schedules that parked rows return to. Rows that are not parked are left out.
+async fn schedules_before(
+    tx: &mut ReadTx<'_>,
+    rows: impl Iterator<Item = &WorkRow>,
+) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
+    let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
+    let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
+    let parks = parks::latest(tx, &ids).await?;
+    let now = tx.now();
+    let back = |row: &WorkRow| {
+        let ours = parks.iter().find(|park| park.holds(row));
+        Some((row.message_id, back(row, ours, now)?))
+    };
+
+    Ok(rows.into_iter().filter_map(back).collect())
+}
+
+fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSchedule> {
+    match ours {
+        Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
+            let scheduled_for = park.scheduled_before;
+            let schedule = match scheduled_for {
+                Some(time) if time > now => format!("rescheduled for {}", time.rfc3339()),
+                _ => "can run now".to_owned(),
+            };
+
+            Some(RestoredSchedule {
+                scheduled_for,
+                effect: format!("{schedule}, as before {} parked it", park.actor),
+            })
+        }
+        _ if ours.is_some() || row.parked() => Some(RestoredSchedule {
+            scheduled_for: Some(now),
+            effect: "can run now".to_owned(),
+        }),
+        _ => None,
+    }
+}
+
+impl Unparking {
+    pub fn new(
+        cap: CapFlags,
+        retention: RetentionFlag,
+        guards: work_rows::Guards,
+        rerun: RerunGuard,
+    ) -> Self {
+        Self {
+            cap,
+            retention,
+            guards,
+            rerun,
+            renewals: Renewals::default(),
+            lines: Lines::default(),
+        }
+    }
+}
+
+impl Verb for Unparking {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Unpark
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.rerun.given());
+        overrides.extend(self.cap.given());
+        overrides.extend(self.retention.given());
+        overrides
+    }
+
+    fn parameters(&self) -> Value {
+        recorded::merge([json!(self.cap), self.guards.parameters()])
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected.without([NoOp::NotParked])
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        let mut planned = work_rows::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+        let back = schedules_before(tx, work_rows::rows(planned.iter())).await?;
+        let retention = retention::of(tx, &planned).await?;
+        let now = tx.now();
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else {
+                continue;
+            };
+
+            item.objections
+                .extend(work_rows::state_missing(row, self.guards.table()));
+            match back.get(&row.message_id) {
+                Some(back) => {
+                    item.effect.clone_from(&back.effect);
+                    self.lines
+                        .expect(row, work_rows::is_due(back.scheduled_for, now));
+                }
+                None if row.coalesce_group.is_some() => {
+                    item.objections
+                        .push(Objection::new("not-parked", "it is not parked"));
+                }
+                None => item.objections.push(Objection::new(
+                    "not-parked",
+                    format!(
+                        "it is not parked; if it is waiting for a retry, use {} to run it now",
+                        work_rows::instead("retry", row.message_id, self.guards.table())
+                    ),
+                )),
+            }
+
+            item.objections.extend(work_rows::at_most_once(row));
+            item.objections.extend(work_rows::coalescing(row));
+            item.warnings
+                .extend(work_rows::claim_warning(row, tx.capabilities()));
+
+            let due = back
+                .get(&row.message_id)
+                .and_then(|back| back.scheduled_for);
+            self.renewals
+                .check(item, due, retention, now, self.guards.table());
+            self.cap.check(item);
+        }
+
+        rerun::check_work_rows(tx, &mut planned, |row| {
+            row.parked().then_some((row.table, row.message_id))
+        })
+        .await?;
+        work_rows::warn_about_parked(tx, &mut planned).await?;
+        Ok(planned)
+    }
+
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        self.lines.warn_of_blockers(planned, overrides);
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work_rows::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        let found = work_rows::locate(tx, ids, &self.guards).await?;
+        work_rows::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
+        let back = schedules_before(tx, rows).await?;
+        let schedule = |row: &WorkRow| {
+            back.get(&row.message_id)
+                .and_then(|back| back.scheduled_for)
+        };
+        work_rows::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
+    }
+}

@@ -1,0 +1,191 @@
+//! What each command does with `--fleet`.
+
+use clap::CommandFactory;
+
+use super::report_kinds::kinds;
+use super::run_line;
+use crate::cli::args::{Cli, Command};
+use crate::commands::{dlq, message};
+use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::catalog::{self, is_change};
+use crate::invocation::shell::quote_argument;
+use crate::invocation::suggest::{self, command};
+use crate::output::format::Outline;
+use crate::output::terminal::Console;
+use crate::session::fleet::Fleet;
+use crate::session::launch::Launch;
+
+/// `path` names the command, such as `dlq list`.
+pub(super) fn run(
+    name: &str,
+    command: Command,
+    path: &str,
+    launch: Launch,
+    console: &mut Console,
+) -> Result<Conclusion> {
+    let argv = launch.argv.clone();
+    let mut fleet = Fleet::new(name, launch, console)?;
+    let status = match command {
+        // It has its own exit codes, and a database that does not answer is one of its findings.
+        Command::Check(check) => return check.run_fleet(&mut fleet),
+        Command::Metrics(metrics) => metrics.run_fleet(&mut fleet),
+        Command::Report(report) => {
+            let ended = report.run_fleet(&mut fleet)?;
+            return Ok(Conclusion {
+                status: fleet.conclude(ended.status),
+                ..ended
+            });
+        }
+        Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
+        Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
+        Command::Dlq(dlq::Command::Import(_)) => {
+            let refusal =
+                Error::usage("importing one file into each service would duplicate its messages")
+                    .hint("choose the service that the file belongs to");
+            Err(fleet.offer_each(refusal, &suggest::Command::new(typed(&argv, &[]).join(" "))))
+        }
+        Command::Reconcile(_) => {
+            let refusal = Error::usage(
+                "`reconcile` needs --profile, because even a dry run records findings",
+            )
+            .hint(format!(
+                "{} shows which services have stuck sagas",
+                command!("saga stuck")
+            ));
+
+            Err(fleet.offer_each(refusal, &suggest::Command::new(typed(&argv, &[]).join(" "))))
+        }
+        _ if is_change(path) => propose(&mut fleet, &argv),
+        _ => {
+            let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
+            fleet.look(outline, async |context| {
+                Ok(run_line(&argv, context).await?.status)
+            })
+        }
+    }?;
+
+    Ok(fleet.conclude(status).into())
+}
+
+/// The report to merge, if the command runs unchanged on each database.
+fn merged_report(path: &str) -> Option<Outline> {
+    let report = catalog::find(if path.is_empty() { "overview" } else { path })?.fleet_report?;
+    kinds().into_iter().find(|kind| kind.name == report)
+}
+
+fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
+    // After `--`, a `--dry-run` would be read as an id, and the change would be made.
+    if argv.iter().any(|word| word == "--") {
+        return Err(Error::usage("`--` cannot be used in a change with --fleet").hint("remove it"));
+    }
+
+    let mut dry_run = without(
+        argv,
+        &["--dry-run", "--plan-only", "--follow", "--report"],
+        &[],
+    );
+    dry_run.push("--dry-run".to_owned());
+
+    let command = |previewed: Previewed| {
+        let mut words = typed(argv, &["--dry-run"]);
+        // By the time the command is pasted, another change may be the last one.
+        if let Some((id, at)) = previewed
+            .last_change
+            .zip(words.iter().position(|word| word == "undo"))
+        {
+            words.insert(at + 1, id.to_string());
+        }
+
+        suggest::Command::new(words.join(" "))
+    };
+    let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
+
+    // As for one database, a dry run succeeds whatever it finds.
+    let only_asks = argv.iter().any(|word| word == "--dry-run");
+    Ok(if only_asks && status != ExitStatus::Empty {
+        ExitStatus::Ok
+    } else {
+        status
+    })
+}
+
+/// The quoted words to repeat for one service: without `switches`, and without the options of scope
+/// and output.
+fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
+    let mut words = without(
+        &argv[1..],
+        switches,
+        &["--fleet", "--schema", "--output", "-o", "--columns"],
+    );
+
+    // A printed command begins with its name, so flags that were typed before it go to the end.
+    let cli = Cli::command();
+    let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
+    let name =
+        (0..words.len()).find(|&at| !is_actor(at) && cli.find_subcommand(&words[at]).is_some());
+    words.rotate_left(name.unwrap_or(0));
+    words.iter().map(|word| quote_argument(word)).collect()
+}
+
+/// A command line without some `switches`, and without some `options` and their values.
+fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> {
+    let mut words = argv.iter();
+    let mut kept = Vec::new();
+    while let Some(word) = words.next() {
+        let is_joined = |option: &&str| {
+            word.strip_prefix(option)
+                .is_some_and(|value| value.starts_with('=') || !option.starts_with("--"))
+        };
+
+        if options.contains(&word.as_str()) {
+            words.next();
+        } else if !switches.contains(&word.as_str()) && !options.iter().any(is_joined) {
+            kept.push(word.clone());
+        }
+    }
+
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_report_that_a_fleet_merges_exists_once() {
+        let declared = catalog::TOPICS.iter().flat_map(|(_, commands)| *commands);
+        for report in declared.filter_map(|command| command.fleet_report) {
+            assert_eq!(
+                kinds().iter().filter(|kind| kind.name == report).count(),
+                1,
+                "{report}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_repeated_command_begins_with_its_name() {
+        let argv = ["whizbang", "stream", "--utc", "park", "1"].map(str::to_owned);
+        assert_eq!(typed(&argv, &[]), argv[1..]);
+
+        let argv = [
+            "whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all",
+        ]
+        .map(str::to_owned);
+        assert_eq!(
+            typed(&argv, &[]),
+            ["dlq", "hold", "--all", "--actor", "undo"]
+        );
+    }
+
+    #[test]
+    fn an_option_is_removed_with_its_value_in_every_spelling() {
+        let argv = "--fleet a replay --fleet=a -ojson -o json --fleets --dry-run --all".split(' ');
+        let argv: Vec<String> = argv.map(str::to_owned).collect();
+        assert_eq!(
+            without(&argv, &["--dry-run"], &["--fleet", "-o"]),
+            ["replay", "--fleets", "--all"]
+        );
+    }
+}

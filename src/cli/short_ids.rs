@@ -1,0 +1,264 @@
+//! Expands abbreviated ids in a command line, so that the commands themselves only see whole ones.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::time::{Duration, Instant};
+
+use clap::{ArgMatches, FromArgMatches, value_parser};
+use uuid::Uuid;
+
+use crate::base::ids::{ShortId, parse_uuid};
+use crate::cli::args::Cli;
+use crate::commands::saga::sources::{self, SagaFlags};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::global::{Globals, innermost_command};
+use crate::invocation::catalog;
+use crate::output::format::Format;
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::service::messages::short_ids::{self, Candidate, IdSpace, MAX_CANDIDATES};
+
+/// The time allowed for finding one id.
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Changes that run without a confirmation prompt.
+const UNCONFIRMED: [&str; 2] = ["operation cancel", "operation reject"];
+
+/// The abbreviated ids of a command line.
+#[derive(Default)]
+pub(super) struct ShortIds {
+    /// The command, such as `dlq show`.
+    path: String,
+    words: BTreeMap<String, ShortId>,
+    argv: Vec<OsString>,
+}
+
+impl ShortIds {
+    /// Finds the abbreviations, unless the command would change something without showing the whole
+    /// ids first.
+    pub fn among(argv: &[OsString], on_terminal: bool) -> Self {
+        // Building the whole command tree takes a few milliseconds, so check the words first.
+        if !argv
+            .iter()
+            .any(|word| ShortId::parse(value_of(&word.to_string_lossy())).is_some())
+        {
+            return Self::default();
+        }
+
+        let mut program = with_ids_as_text(Cli::whole());
+        let Ok(matches) = program.try_get_matches_from_mut(argv) else {
+            return Self::default();
+        };
+
+        let (path, given) = innermost_command(&matches);
+        let command = path
+            .split(' ')
+            .try_fold(&program, |above, name| above.find_subcommand(name));
+        let (Some(command), Ok(globals)) = (command, Globals::from_arg_matches(&matches)) else {
+            return Self::default();
+        };
+
+        let is_confirmed = on_terminal
+            && globals.output.format == Format::Table
+            && !is_set(given, "yes")
+            && !UNCONFIRMED.contains(&path.as_str());
+        let is_safe = !catalog::is_change(&path) || is_set(given, "dry_run") || is_confirmed;
+        if !is_safe || globals.connection.fleet.is_some() {
+            return Self::default();
+        }
+
+        let arguments = command
+            .get_arguments()
+            .filter(|argument| takes_ids(argument));
+        let words = arguments
+            .filter_map(|argument| given.get_many::<String>(argument.get_id().as_str()))
+            .flatten();
+        let words = words
+            .filter_map(|word| Some((word.clone(), ShortId::parse(word)?)))
+            .collect();
+
+        Self {
+            path,
+            words,
+            argv: argv.to_vec(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.words.is_empty()
+    }
+
+    /// A command line that parses, so that all other mistakes are reported before connecting.
+    pub fn with_placeholders(&self, argv: &[OsString]) -> Vec<OsString> {
+        replaced(
+            argv,
+            &self
+                .words
+                .keys()
+                .map(|word| (word.as_str(), Uuid::nil()))
+                .collect(),
+        )
+    }
+
+    /// The command line with whole ids. A word that matches nothing stays, and the command reports
+    /// it.
+    pub async fn expand(&self, context: &mut Context<'_>) -> Result<Vec<OsString>> {
+        let mut whole = BTreeMap::new();
+        for (word, short) in &self.words {
+            let mut found = match self.path.split(' ').next() {
+                Some("saga") => sagas(context, word, short).await?,
+                _ => search(context, spaces(&self.path), word, short).await?,
+            };
+            found.sort_by_key(|candidate| candidate.id);
+            found.dedup_by_key(|candidate| candidate.id);
+
+            match found.as_slice() {
+                [] => {}
+                [only] => drop(whole.insert(word.as_str(), only.id)),
+                several => return Err(ambiguous(word, several)),
+            }
+        }
+
+        Ok(replaced(&self.argv, &whole))
+    }
+}
+
+/// What the ids of a command can name.
+fn spaces(path: &str) -> &'static [IdSpace] {
+    match path.split(' ').next() {
+        Some("undo" | "operation") => &[IdSpace::Operations],
+        Some("finding") => &[IdSpace::Findings],
+        Some("audit" | "message") => &[IdSpace::Operations, IdSpace::Messages],
+        _ if path == "dlq restore" => &[IdSpace::Operations],
+        _ => &[IdSpace::Messages],
+    }
+}
+
+async fn search(
+    context: &mut Context<'_>,
+    spaces: &[IdSpace],
+    word: &str,
+    short: &ShortId,
+) -> Result<Vec<Candidate>> {
+    let deadline = Instant::now() + TIMEOUT;
+    let mut found = Vec::new();
+    for &space in spaces {
+        let search = async |tx: &mut ReadTx<'_>| {
+            let left = deadline
+                .saturating_duration_since(Instant::now())
+                .max(Duration::from_millis(1));
+            short_ids::candidates(tx, space, short, left)
+                .await?
+                .ok_or_else(|| {
+                    Error::new(
+                        ExitStatus::Timeout,
+                        format!("the search for '{word}' timed out"),
+                    )
+                    .hint("use the whole id")
+                })
+        };
+
+        match space {
+            IdSpace::Messages => {
+                found.extend(context.store.read_each(search).await?.into_iter().flatten())
+            }
+            // The audit log can be read without a service.
+            IdSpace::Operations | IdSpace::Findings => {
+                found.extend(context.store.read_bare(search).await?)
+            }
+        }
+    }
+
+    Ok(found)
+}
+
+/// Saga ids are free text, so a word that is itself the id of a saga is left alone.
+async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result<Vec<Candidate>> {
+    let definitions = SagaFlags::default().definitions(context, None).await?;
+    if !sources::find(context, &definitions, &word.into())
+        .await?
+        .0
+        .is_empty()
+    {
+        return Ok(Vec::new());
+    }
+
+    let mut found = Vec::new();
+    let search = sources::each(context, &definitions, |definition, saga, _| {
+        let id = parse_uuid(&saga.saga_id)
+            .ok()
+            .filter(|id| short.matches(*id));
+        found.extend(id.map(|id| Candidate {
+            id,
+            kind: format!("saga: {}", definition.name),
+        }));
+    });
+
+    // A query that failed may hide another match.
+    Ok(if search.await? == ExitStatus::Ok {
+        found
+    } else {
+        Vec::new()
+    })
+}
+
+fn ambiguous(word: &str, candidates: &[Candidate]) -> Error {
+    let count = if candidates.len() < MAX_CANDIDATES {
+        candidates.len().to_string()
+    } else {
+        "many".to_owned()
+    };
+    let error = Error::usage(format!(
+        "'{word}' matches {count} ids; the last digits of an id vary the most"
+    ));
+    let listed = candidates.iter().take(MAX_CANDIDATES);
+
+    listed.fold(error, |error, Candidate { id, kind }| {
+        error.hint(format!("{id} ({kind})"))
+    })
+}
+
+fn is_set(matches: &ArgMatches, flag: &str) -> bool {
+    matches!(matches.try_get_one::<bool>(flag), Ok(Some(true)))
+}
+
+fn takes_ids(argument: &clap::Arg) -> bool {
+    argument
+        .get_value_names()
+        .is_some_and(|names| names.iter().any(|name| name == "ID" || name == "OPERATION"))
+}
+
+/// Makes the id arguments of all commands accept any word.
+fn with_ids_as_text(command: clap::Command) -> clap::Command {
+    let as_text = |argument: clap::Arg| {
+        if takes_ids(&argument) {
+            argument.value_parser(value_parser!(String))
+        } else {
+            argument
+        }
+    };
+
+    command.mut_args(as_text).mut_subcommands(with_ids_as_text)
+}
+
+/// The value in `--flag=value`, or else the word itself.
+fn value_of(word: &str) -> &str {
+    word.strip_prefix("--")
+        .and_then(|flag| flag.split_once('='))
+        .map_or(word, |(_, value)| value)
+}
+
+fn replaced(argv: &[OsString], whole: &BTreeMap<&str, Uuid>) -> Vec<OsString> {
+    let replace = |word: &str| {
+        let value = value_of(word);
+        Some(format!("{}{}", word.strip_suffix(value)?, whole.get(value)?).into())
+    };
+
+    argv.iter()
+        .map(|word| {
+            word.to_str()
+                .and_then(replace)
+                .unwrap_or_else(|| word.clone())
+        })
+        .collect()
+}

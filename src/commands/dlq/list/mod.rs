@@ -1,0 +1,372 @@
+//! `whizbang dlq list`: dead letters, newest first unless asked otherwise.
+
+mod reported;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::judgement::Judgement;
+use crate::domain::signature::signature;
+use crate::domain::sort_order::{DeadLetterPosition, TimeOrder, TimePlace};
+use crate::domain::tables::table_name;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::filters::DeadLetterFlags;
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown, WordAt};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::next_steps::Step;
+use crate::reporting::verdicts::{
+    ATTEMPTS_USED_UP, RULE, VERDICT, attempts_used_up_cell, judged_letters, rule_cell, verdict_cell,
+};
+use crate::session::context::Context;
+use crate::store::service::dead_letters;
+use crate::store::service::messages::tenants;
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::{Decoded, ReadTx};
+
+#[derive(Args, Clone, Debug)]
+pub struct List {
+    #[command(flatten)]
+    filter: DeadLetterFlags,
+    /// Sort order, by the time the message was dead-lettered
+    #[arg(
+        long,
+        value_enum,
+        default_value_t,
+        value_name = "ORDER",
+        help_heading = "Page"
+    )]
+    sort: TimeOrder,
+    #[command(flatten)]
+    page: PageFlags,
+    /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only
+    /// once for each
+    #[arg(
+        long,
+        value_name = "FILE",
+        help_heading = "Page",
+        conflicts_with = "fail_if_found"
+    )]
+    fail_if_new: Option<PathBuf>,
+}
+
+impl List {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if self.fail_if_new.is_some() && context.fleet_member().is_some() {
+            return Err(
+                Error::usage("`--fail-if-new` can only track one database").hint(
+                    "use `--fail-if-found`, or run each `--profile` separately with its own file",
+                ),
+            );
+        }
+
+        if self.fail_if_new.is_some()
+            && (self.sort == TimeOrder::Oldest || self.page.after.is_some())
+        {
+            return Err(
+                Error::usage("`--fail-if-new` lists the newest dead letters first")
+                    .hint("remove `--sort` and `--after`"),
+            );
+        }
+
+        self.filter.messages.warn_of_empty_text(context.console);
+
+        let typed = self.filter.typed(&[]);
+        let filter = self.filter.filter(&context.settings)?;
+        let mut list = DeadLetters {
+            filter,
+            order: self.sort,
+            typed,
+            shown: Vec::new(),
+        };
+        let status = listing::run(context, &mut list, &self.page).await?;
+        let Some(file) = self.fail_if_new else {
+            return Ok(status);
+        };
+
+        let shown = std::mem::take(&mut list.shown);
+        let mut matches = shown.clone();
+        if shown.len() as u64 == self.page.limit {
+            listing::for_each(context, &mut list, |(position, _)| {
+                matches.push(position.id)
+            })
+            .await?;
+        }
+
+        let mut new = reported::record(&file, &matches)?;
+        let status = if new.is_empty() {
+            status
+        } else {
+            ExitStatus::Found
+        };
+
+        for id in &shown {
+            new.remove(id);
+        }
+
+        if let Some(example) = new.first() {
+            context.console.warn(&format!(
+                "new dead letters not shown: {}, such as {example}",
+                new.len()
+            ));
+        }
+
+        Ok(status)
+    }
+}
+
+struct DeadLetters {
+    filter: DeadLetterFilter,
+    order: TimeOrder,
+    /// The filter as command-line flags, for suggested commands.
+    typed: String,
+    /// The dead letters that were shown, for `--fail-if-new`.
+    shown: Vec<Uuid>,
+}
+
+/// A dead letter and what happens to it next.
+pub struct ListedLetter {
+    letter: DeadLetter,
+    next: Next,
+    judgement: Option<Judgement>,
+    tenant: Option<String>,
+}
+
+type Place = TimePlace<DeadLetterPosition>;
+
+impl listing::List for DeadLetters {
+    type Row = (DeadLetterPosition, Decoded<ListedLetter>);
+    type Line = ListedLetter;
+    type Key = Place;
+
+    fn kind(&self) -> &'static Kind<InService<ListedLetter>> {
+        &KIND
+    }
+
+    async fn page(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        after: Option<&After<Place>>,
+        limit: i64,
+        shown: &Shown,
+    ) -> Result<Vec<Self::Row>> {
+        let after = after.map(|after| (*after.key.key(), after.inclusive));
+        let recovery = tx.capabilities().recovery();
+        let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
+        let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
+
+        let verdicts = shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
+        let judgements = judged_letters(tx, &self.filter.messages, verdicts, &rows).await?;
+        let ids = rows
+            .iter()
+            .filter_map(Decoded::as_read)
+            .map(|row| row.dead_letter_id);
+        let ids: Vec<Uuid> = if shown.needs(Lookup::Tenant) {
+            ids.collect()
+        } else {
+            Vec::new()
+        };
+        let mut tenants = tenants::of(tx, &ids).await?;
+        let letter = |(row, judgement): (Decoded<DeadLetter>, Option<Judgement>)| {
+            row.map(|row| ListedLetter {
+                next: row.next(recovery),
+                tenant: tenants.remove(&row.dead_letter_id),
+                letter: row,
+                judgement,
+            })
+        };
+        let letters = rows.into_iter().zip(judgements).map(letter);
+
+        Ok(positions.into_iter().zip(letters).collect())
+    }
+
+    fn keep(&self, (_, row): &Self::Row) -> bool {
+        match row {
+            Decoded::Read(ListedLetter {
+                letter, judgement, ..
+            }) => self
+                .filter
+                .messages
+                .admits(letter.error_text.as_deref(), judgement.as_ref()),
+            Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
+        }
+    }
+
+    fn key(&self, (position, _): &Self::Row) -> Place {
+        Place::of(self.order, *position)
+    }
+
+    fn in_order(&self, place: &Place) -> bool {
+        place.order() == self.order
+    }
+
+    fn home(&self, capabilities: &Capabilities) -> String {
+        capabilities.dead_letter_home().to_owned()
+    }
+
+    fn note_shown(&mut self, (position, _): &Self::Row) {
+        self.shown.push(position.id);
+    }
+
+    fn notes(&self) -> Vec<String> {
+        self.filter.messages.local_times()
+    }
+
+    fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<Step> {
+        let Some(ListedLetter { letter, .. }) = first.as_read() else {
+            return Vec::new();
+        };
+
+        vec![
+            (
+                "show the first one",
+                command!("dlq show {}", letter.dead_letter_id).of(service),
+            ),
+            (
+                "group by error",
+                command!("dlq groups{}", self.typed).in_whole_fleet(),
+            ),
+        ]
+    }
+
+    fn note_when_empty(&self) -> Option<&'static str> {
+        self.filter.messages.note_when_nothing_found()
+    }
+
+    fn line(&self, (_, row): Self::Row) -> Decoded<ListedLetter> {
+        row
+    }
+}
+
+/// The cell that says what happens next, such as `service in 5m` or `held until deploy`.
+pub fn next_cell(next: Next) -> Cell {
+    let at = match next {
+        Next::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),
+        _ => None,
+    };
+
+    WordAt {
+        word: next.name(),
+        shown: next.shown(),
+        at,
+    }
+    .into()
+}
+
+/// When the service recovers the dead letter. `None` if it never does, or does so at its next scan.
+pub fn next_at(next: Next) -> Option<Instant> {
+    match next {
+        Next::Service(at) => at,
+        _ => None,
+    }
+}
+
+pub static KIND: Kind<InService<ListedLetter>> = Kind {
+    name: "dead-letters",
+    version: 1,
+    doc: "One dead letter",
+    columns: &[
+        InService::SERVICE,
+        Column::new("dead_letter_id", "dead letter ID")
+            .shows(|row| row.letter.dead_letter_id.into()),
+        Column::new("table", "source: outbox, inbox, perspective or broker")
+            .spare()
+            .shows(|row| table_name(&row.letter.source_table).into()),
+        Column::new(
+            "message_type",
+            "message type; perspective_event for a projection",
+        )
+        .type_name()
+        .shows(|row| row.letter.message_type.clone().into()),
+        Column::new("failure_reason", "why the message was dead-lettered")
+            .spare()
+            .shows(|row| row.letter.failure_reason.to_string().into()),
+        Column::new("attempts", "number of attempts before it was dead-lettered")
+            .right()
+            .spare()
+            .shows(|row| row.letter.attempts.into()),
+        Column::new("dead_lettered_at", "when the message was dead-lettered")
+            .spare_last()
+            .shows(|row| row.letter.dead_lettered_at.into()),
+        Column::new("status", "pending, recovering, held, recovered or given-up")
+            .spare()
+            .shows(|row| row.letter.recovery_status.to_string().into()),
+        Column::new(
+            "next",
+            "what happens next: service (automatic recovery), held, held-until-deploy, \
+             held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery \
+             started but did not finish), given-up, done or unknown",
+        )
+        .spare_last()
+        .shows(|row| next_cell(row.next)),
+        Column::new(
+            "next_at",
+            "when the service will recover it; if next is service, null means at the next scan",
+        )
+        .ahead()
+        .wide()
+        .shows(|row| next_at(row.next).into()),
+        Column::new("signature", "error signature")
+            .wide()
+            .shows(|row| {
+                row.letter
+                    .error_text
+                    .as_deref()
+                    .and_then(signature)
+                    .map(|signature| signature.to_string())
+                    .into()
+            }),
+        Column::new("error", "first 4,000 characters of the error")
+            .below()
+            .shows(|row| row.letter.error_text.clone().into()),
+        Column::new(
+            "message_id",
+            "message ID (event_work_id for a perspective event)",
+        )
+        .wide()
+        .shows(|row| row.letter.source_id.into()),
+        Column::new("stream_id", "stream ID")
+            .wide()
+            .shows(|row| row.letter.stream_id.into()),
+        Column::new("destination", "destination of an outbox message")
+            .wide()
+            .shows(|row| row.letter.destination.clone().into()),
+        Column::new("perspective_name", "perspective name, for a projection")
+            .wide()
+            .shows(|row| row.letter.perspective_name.clone().into()),
+        Column::new(
+            "generation",
+            "service build that was running when it was dead-lettered",
+        )
+        .wide()
+        .shows(|row| row.letter.generation.clone().into()),
+        Column::new("recovery_attempts", "number of recovery attempts")
+            .wide()
+            .right()
+            .shows(|row| row.letter.recovery_attempts.into()),
+        Column::new("recovered_at", "when it was recovered")
+            .wide()
+            .shows(|row| row.letter.recovered_at.into()),
+        Column::new("disposition", "the operator's decision")
+            .wide()
+            .shows(|row| row.letter.disposition.to_string().into()),
+        Column::new("fingerprint", "error fingerprint computed by the service")
+            .wide()
+            .shows(|row| row.letter.error_fingerprint.clone().into()),
+        VERDICT.shows(|row| verdict_cell(row.judgement.as_ref())),
+        RULE.shows(|row| rule_cell(row.judgement.as_ref())),
+        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
+        Column::new("tenant", "the message's tenant; null if it has none")
+            .wide()
+            .needs(Lookup::Tenant)
+            .shows(|row| row.tenant.clone().into()),
+    ],
+    id: "dead_letter_id",
+    shape: Shape::List,
+    summary: &[],
+};

@@ -1,0 +1,504 @@
+//! `whizbang stream blocked`: all blocked streams, longest waiting first; with an ID, why that
+//! stream does not move.
+
+pub mod explain;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::show::cut_note;
+use crate::base::cursor::Position;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
+use crate::base::text::first_line;
+use crate::base::time_input::parse_duration;
+use crate::domain::diagnosis::{Cause, RowFacts, Survey, SurveyScope, cause};
+use crate::domain::filter::MessageFilter;
+use crate::domain::judgement::{Judgement, Verdict};
+use crate::domain::tables::{WorkTable, table_name};
+use crate::domain::work_row::WorkRow;
+use crate::error::{ExitStatus, Result};
+use crate::flags::filters::{judge_for, with_tenant};
+use crate::invocation::suggest::command;
+use crate::output::format::{Cell, Column, InService, Kind, Lookup, Shape, Shown, Summary};
+use crate::reporting::listing::{self, After, PageFlags};
+use crate::reporting::verdicts::{RULE, VERDICT, judged_rows, rule_cell, verdict_cell};
+use crate::session::context::Context;
+use crate::store::service::health::{self, Extent};
+use crate::store::service::streams::{self, Place};
+use crate::store::{Decoded, ReadTx};
+
+/// The most matches of `--where` that are followed to their streams.
+const MOST_MATCHES: i64 = 10_000;
+
+#[derive(Args, Clone, Debug)]
+pub struct Blocked {
+    /// Stream to explain, or a message, event or dead letter in it
+    #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
+    id: Option<Uuid>,
+    /// Explain the oldest message that is ready to run but still waiting
+    #[arg(long, conflicts_with_all = ["id", "limit", "after", "conditions", "count_followers", "stalled", "working"])]
+    oldest: bool,
+    /// Only streams in this table
+    #[arg(long = "table", value_enum, value_name = "TABLE")]
+    tables: Vec<WorkTable>,
+    /// Only streams with a message that has this value in its metadata, scope or body, such as
+    /// `payload.orderNumber=4711`
+    #[arg(long = "where", value_name = "PATH=VALUE", conflicts_with = "id")]
+    conditions: Vec<WhereClause>,
+    /// Only streams with messages for this tenant
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["id", "oldest"])]
+    tenant: Option<String>,
+    /// Only streams whose first waiting message has an error with this verdict (see
+    /// `whizbang classify`)
+    #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
+    verdicts: Vec<Verdict>,
+    /// Count the messages behind the first one, even if that is slow
+    #[arg(long, conflicts_with = "id")]
+    count_followers: bool,
+    /// Only streams that are stuck and need attention
+    #[arg(long, conflicts_with = "id")]
+    stalled: bool,
+    /// Include projections that an instance is processing
+    #[arg(long, conflicts_with = "id")]
+    working: bool,
+    /// Timeout for each unindexed search [default: 2s; without ID, 500ms, skipping large tables]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    scan_limit: Option<Duration>,
+    #[command(flatten)]
+    page: PageFlags,
+}
+
+impl Blocked {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if self.oldest {
+            let found = context
+                .store
+                .read_each(async |tx| streams::oldest(tx, &self.tables).await)
+                .await?;
+            self.id = found
+                .into_iter()
+                .flatten()
+                .min()
+                .map(|waiting| waiting.message_id);
+
+            if self.id.is_none() {
+                context.console.note("no waiting messages are ready to run");
+                let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
+                let summary = nothing
+                    .into_iter()
+                    .map(|(key, value)| (key.to_owned(), value))
+                    .collect();
+                return context.emit(&explain::KIND, &[], &summary);
+            }
+        }
+
+        if let Some(id) = self.id {
+            let filter = explain::LaneFilter {
+                tables: self.tables,
+                verdicts: self.verdicts,
+            };
+            return explain::run(context, id, self.scan_limit, &filter).await;
+        }
+
+        let judging = MessageFilter {
+            judge: judge_for(&self.verdicts, &context.settings)?,
+            verdicts: self.verdicts,
+            ..MessageFilter::default()
+        };
+
+        let filter = streams::BlockedFilter {
+            tables: self.tables,
+            streams: None,
+            stalled: self.stalled,
+            working: self.working,
+            count_followers: self.count_followers,
+            scan_limit: self
+                .scan_limit
+                .map(|limit| limit.min(context.store.limits().statement)),
+            hidden_in: None,
+        };
+
+        let conditions = with_tenant(self.conditions, self.tenant);
+        let mut list = BlockedStreams {
+            filter,
+            conditions,
+            judging,
+            cut: false,
+            all: BTreeMap::new(),
+        };
+
+        listing::run(context, &mut list, &self.page).await
+    }
+}
+
+struct BlockedStreams {
+    filter: streams::BlockedFilter,
+    conditions: Vec<WhereClause>,
+    /// The filter by verdict, with the rules that decide verdicts.
+    judging: MessageFilter,
+    /// Whether `--where` matched more than [`MOST_MATCHES`] messages.
+    cut: bool,
+    /// By service.
+    all: BTreeMap<String, ServiceSurvey>,
+}
+
+/// Totals for all streams of a service, shown or not.
+struct ServiceSurvey {
+    survey: Survey,
+    gaps: Vec<String>,
+    /// Why nothing is claimed, if that is so.
+    standstill: Option<&'static str>,
+    /// Notes about the service as a whole.
+    notes: Vec<String>,
+}
+
+/// A blocked lane. Its position is known even if its head is unreadable.
+struct BlockedLane {
+    place: Place,
+    stream_id: Option<Uuid>,
+    head: Decoded<BlockedHead>,
+}
+
+/// The head of a blocked lane, and why it does not move.
+pub struct BlockedHead {
+    stream_id: Option<Uuid>,
+    since: Instant,
+    followers: Option<i64>,
+    facts: RowFacts,
+    cause: Cause,
+    judgement: Option<Judgement>,
+}
+
+impl Position for Place {
+    fn parts(&self) -> Vec<String> {
+        let Self {
+            since,
+            table,
+            stream,
+            perspective,
+            head,
+        } = self;
+        let since = since.to_pg_micros().to_string();
+
+        vec![
+            since,
+            table.clone(),
+            stream.to_string(),
+            perspective.clone(),
+            head.to_string(),
+        ]
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        let [since, table, stream, perspective, head] = parts else {
+            return None;
+        };
+
+        let since = Instant::from_pg_micros(since.parse().ok()?);
+        let stream = parse_uuid(stream).ok()?;
+        let head = parse_uuid(head).ok()?;
+        Some(Self {
+            since,
+            table: (*table).to_owned(),
+            stream,
+            perspective: (*perspective).to_owned(),
+            head,
+        })
+    }
+}
+
+impl listing::List for BlockedStreams {
+    type Row = BlockedLane;
+    type Line = BlockedHead;
+    type Key = Place;
+
+    fn kind(&self) -> &'static Kind<InService<BlockedHead>> {
+        &KIND
+    }
+
+    async fn page(
+        &mut self,
+        tx: &mut ReadTx<'_>,
+        after: Option<&After<Place>>,
+        limit: i64,
+        shown: &Shown,
+    ) -> Result<Vec<Self::Row>> {
+        let mut around = streams::circumstances_and_health(tx).await?;
+        let checkup = health::checkup(tx, Extent::Quick, &around).await?;
+        let mut filter = self.filter.clone();
+        if !self.conditions.is_empty() {
+            let matches = streams::matching(tx, &self.conditions, None, MOST_MATCHES).await?;
+            self.cut |= matches.more;
+            filter.streams = Some(
+                matches
+                    .messages
+                    .into_iter()
+                    .map(|(_, stream)| stream)
+                    .collect(),
+            );
+        }
+
+        let after = after.map(|after| (&after.key, after.inclusive));
+        let found = streams::blocked(tx, &filter, after, &around, limit).await?;
+        let survey = found.survey();
+        around.grouped = found.grouped;
+
+        let service = tx.capabilities().service.clone();
+        let known = ServiceSurvey {
+            survey,
+            gaps: found.gaps,
+            standstill: around.standstill(),
+            notes: checkup
+                .notes
+                .into_iter()
+                .chain(around.service_notes(&service))
+                .collect(),
+        };
+        self.all.insert(service, known);
+
+        let heads: Vec<&WorkRow> = found
+            .lanes
+            .iter()
+            .filter_map(|row| row.head.as_read())
+            .map(|head| &head.row)
+            .collect();
+
+        let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
+        let mut judged = judged_rows(tx, &self.judging, judges, &heads)
+            .await?
+            .into_iter();
+        let explain = |lane: streams::Blocked| {
+            let stream_id = lane.stream_id();
+            let since = lane.place.since;
+            let followers = lane.followers;
+            let head = lane.head.map(|facts| {
+                let cause = cause(&facts, &around);
+                let judgement = judged.next().and_then(|judged| judged.judgement);
+                BlockedHead {
+                    stream_id,
+                    since,
+                    followers,
+                    facts,
+                    cause,
+                    judgement,
+                }
+            });
+
+            BlockedLane {
+                place: lane.place,
+                stream_id,
+                head,
+            }
+        };
+
+        Ok(found.lanes.into_iter().map(explain).collect())
+    }
+
+    fn keep(&self, row: &Self::Row) -> bool {
+        match &row.head {
+            Decoded::Read(head) => self
+                .judging
+                .admits(head.facts.row.error.as_deref(), head.judgement.as_ref()),
+            Decoded::Unreadable(_) => !self.judging.is_judged(),
+        }
+    }
+
+    fn key(&self, row: &Self::Row) -> Place {
+        row.place.clone()
+    }
+
+    fn known(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
+        let Place {
+            since,
+            table,
+            perspective,
+            ..
+        } = &row.place;
+        let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
+
+        vec![
+            ("stream_id", row.stream_id.into()),
+            ("table", table_name(table).into()),
+            ("perspective_name", perspective.into()),
+            ("since", (*since).into()),
+        ]
+    }
+
+    fn summary(&self) -> Summary {
+        let all = &self.all;
+        let survey: Survey = all.values().map(|known| known.survey).sum();
+        let gaps: Vec<&String> = all.values().flat_map(|known| &known.gaps).collect();
+        survey_fields(&survey)
+            .chain([("not_searched".to_owned(), json!(gaps))])
+            .collect()
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let all = &self.all;
+        let several = all.len() > 1;
+        let filtered = !self.conditions.is_empty()
+            || !self.filter.tables.is_empty()
+            || self.filter.stalled
+            || self.judging.is_judged();
+        let asked = if filtered {
+            SurveyScope::Some
+        } else {
+            SurveyScope::All
+        };
+        let sentence = |(service, known): (&String, &ServiceSurvey)| {
+            let sentence = known.survey.sentence(known.standstill, asked);
+            if several {
+                format!("{service}: {sentence}")
+            } else {
+                sentence
+            }
+        };
+
+        let gaps = all
+            .values()
+            .flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
+        let cut = self.cut.then(|| cut_note(MOST_MATCHES));
+        let any = all.values().any(|known| known.survey.lanes > 0);
+        let why = any.then(|| {
+            format!(
+                "run {} to see the cause and what you can do",
+                command!("stream blocked STREAM_ID")
+            )
+        });
+
+        all.iter()
+            .map(sentence)
+            .chain(gaps)
+            .chain(cut)
+            .chain(why)
+            .collect()
+    }
+
+    fn note_when_empty(&self) -> Option<&'static str> {
+        WhereClause::note_when_nothing_found(&self.conditions)
+    }
+
+    fn line(&self, row: Self::Row) -> Decoded<BlockedHead> {
+        row.head
+    }
+}
+
+/// The report of `stream blocked` without ID.
+pub static KIND: Kind<InService<BlockedHead>> = Kind {
+    name: "blocked-streams",
+    version: 1,
+    doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one \
+          perspective. A row without a stream counts as its own queue",
+    columns: &[
+        InService::SERVICE,
+        Column::new("stream_id", "stream id; null if the row has no stream")
+            .shows(|head| head.stream_id.into()),
+        Column::new("table", "outbox, inbox or perspective")
+            .spare()
+            .shows(|head| head.facts.row.table.name().into()),
+        Column::new("perspective_name", "perspective name, for projections")
+            .spare_last()
+            .shows(|head| head.facts.row.perspective_name.clone().into()),
+        Column::new(
+            "message_id",
+            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for \
+             a perspective event)",
+        )
+        .spare()
+        .shows(|head| head.facts.row.message_id.into()),
+        Column::new(
+            "cause",
+            "why the head isn't running; same values as in stream-diagnosis",
+        )
+        .whole()
+        .shows(|head| head.cause.name().into()),
+        Column::new(
+            "stalled",
+            "whether the head is stuck until someone intervenes",
+        )
+        .spare()
+        .shows(|head| head.cause.stalls().into()),
+        Column::new("since", "when the head was created")
+            .spare()
+            .shows(|head| head.since.into()),
+        Column::new(
+            "next_at",
+            "when the next automatic action is due; infinity means never",
+        )
+        .ahead()
+        .shows(|head| head.cause.next_at().into()),
+        Column::new("attempts", "number of times the head has been claimed")
+            .right()
+            .spare()
+            .shows(|head| head.facts.row.attempts.into()),
+        Column::new(
+            "followers",
+            "number of rows behind the head; null if it blocks none or they weren't counted (see \
+             --count-followers)",
+        )
+        .right()
+        .spare_last()
+        .shows(|head| head.followers.into()),
+        Column::new("message_type", "message type of the head")
+            .wide()
+            .shows(|head| head.facts.row.message_type.clone().into()),
+        Column::new("error", "first line of the head's last error")
+            .below()
+            .shows(|head| head.facts.row.error.as_deref().map(first_line).into()),
+        Column::new("instance_id", "instance that holds the head's lease")
+            .wide()
+            .shows(|head| head.facts.row.instance_id.into()),
+        Column::new("operation_id", "whizbang operation that parked the head")
+            .wide()
+            .shows(|head| {
+                head.facts
+                    .parked_by
+                    .as_ref()
+                    .map(|by| by.operation_id)
+                    .into()
+            }),
+        VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
+        RULE.shows(|head| rule_cell(head.judgement.as_ref())),
+    ],
+    id: "message_id",
+    shape: Shape::List,
+    summary: SURVEY_FIELDS,
+};
+
+/// The numbers that `stream blocked` and `overview` have in common.
+pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> + use<> {
+    let numbers = [survey.stalled, survey.by_themselves(), survey.blocked]
+        .map(Value::from)
+        .into_iter();
+    SURVEY_FIELDS
+        .iter()
+        .map(|(name, _)| (*name).to_owned())
+        .zip(numbers)
+}
+
+pub const SURVEY_FIELDS: &[(&str, &str)] = &[
+    (
+        "stalled",
+        "number of stuck heads that need attention (one per stream, table and perspective), \
+         including those not shown",
+    ),
+    (
+        "by_themselves",
+        "number of heads that will resume automatically at a scheduled time, or when a lease \
+         expires or a cursor is released",
+    ),
+    (
+        "blocked",
+        "number of heads, stuck or not, that block later rows",
+    ),
+    (
+        "not_searched",
+        "searches that were skipped, so the counts may be too low",
+    ),
+];

@@ -1,0 +1,356 @@
+//! The event loop, which decides what to read next and when. Keys never wait for the database.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant as Clock};
+
+use uuid::Uuid;
+
+use super::board::{Action, Board, Vitals};
+use super::child::{self, Finished, Launcher};
+use super::reader::{Answer, Background, Request};
+use super::row::{Band, Details};
+use super::{frame, outline};
+use crate::commands::overview;
+use crate::commands::watch::pace::Pace;
+use crate::commands::watch::sample::Sample;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
+use crate::error::{Error, ExitStatus, Result};
+use crate::health::CheckOptions;
+use crate::input::blocking::leave_interrupts_to_child;
+use crate::output::terminal::{Console, Screen};
+use crate::session::context::Context;
+use crate::store::cancel;
+
+/// How often the screen is drawn without any event, to keep the age of the data current.
+const TICK: Duration = Duration::from_millis(250);
+/// The details are read once the selection has rested this long, so that scrolling causes no
+/// queries.
+const DETAILS_DELAY: Duration = Duration::from_millis(150);
+/// A list is read again when its count changes, and otherwise after this time.
+const LIST_LIFETIME: Duration = Duration::from_secs(30);
+/// How many samples the charts keep: ten minutes at the default interval.
+const HISTORY: usize = 120;
+/// The timeout for cancelling an abandoned statement.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub struct Options {
+    pub checks: CheckOptions,
+    pub every: Duration,
+    pub samples: Option<u64>,
+    pub read_only: bool,
+}
+
+pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStatus> {
+    // Take the first sample before opening the screen, so that an error is printed normally.
+    let begun = Clock::now();
+    let sample = Sample::fetch(&mut context.store, &options.checks).await?;
+    context.store.forbid_prompts();
+
+    let mut board = new_board(context, &sample, options.read_only);
+    let mut console = Console::recording(context.console.layout().clone(), Vec::new());
+    let launcher = Launcher::of(context);
+    let progress = context.store.progress();
+
+    let mut session = Session {
+        background: Background::new(context.hand_over(&mut console), options.checks),
+        pace: Pace::new(options.every, begun),
+        board: &mut board,
+        launcher,
+        sample,
+        samples_left: options.samples.map(|samples| samples - 1),
+        sampled_at: Clock::now(),
+        listed_at: Clock::now(),
+        pressed_at: begun,
+        finished: Vec::new(),
+        logged: BTreeSet::new(),
+    };
+    session.show_sample();
+
+    let ended = session.run(context.console).await;
+    let Session {
+        background,
+        finished: unlogged,
+        ..
+    } = session;
+
+    match background.into_store() {
+        Some(store) => context.store = store,
+        // A dropped query would keep running on the server. Cancel it, but don't keep the user
+        // waiting for long.
+        None => cancel(&progress, CANCEL_TIMEOUT, &progress.backends()).await,
+    }
+
+    unlogged
+        .iter()
+        .for_each(|finished| board.record(finished.entry(&[]).0, None));
+    context.console.print(&summary(&board))?;
+    ended
+}
+
+fn new_board(context: &Context<'_>, sample: &Sample, read_only: bool) -> Board {
+    let settings = &context.settings;
+    let now = sample.vitals.now;
+    let environment = settings
+        .environment_name()
+        .map(|name| format!(" ({name})"))
+        .unwrap_or_default();
+    let title = format!(
+        "{} on {}{environment}",
+        sample.vitals.service, settings.target.database.value
+    );
+    let (instances, table, is_complete, trend) = Default::default();
+
+    Board {
+        is_production: settings.is_production(),
+        read_only,
+        reason: settings
+            .reason
+            .as_ref()
+            .map(|reason| reason.value.clone())
+            .unwrap_or_default(),
+        ..Board::new(
+            title,
+            Vitals {
+                now,
+                instances,
+                table,
+                is_complete,
+                trend,
+            },
+        )
+    }
+}
+
+/// The log and the postponed work, for the terminal's history and the next shift.
+fn summary(board: &Board) -> String {
+    let mut text = String::new();
+    for (index, row) in board.log().iter().enumerate() {
+        let Details::Text(lines) = &row.details else {
+            continue;
+        };
+
+        text.push_str(if index == 0 {
+            "Commands that you ran:\n"
+        } else {
+            ""
+        });
+        text.push_str(&format!("  {}\n", row.text));
+        text.extend(lines.iter().take(2).map(|line| format!("    {line}\n")));
+    }
+
+    let on_hold = board
+        .first
+        .sections
+        .iter()
+        .filter(|section| section.band == Band::OnHold && !section.heading.gone);
+    text.extend(on_hold.map(|section| format!("On hold: {}\n", section.heading.text)));
+    text
+}
+
+struct Session<'s, 'c> {
+    board: &'s mut Board,
+    background: Background<'c>,
+    launcher: Launcher,
+    pace: Pace,
+    sample: Sample,
+    samples_left: Option<u64>,
+    sampled_at: Clock,
+    listed_at: Clock,
+    pressed_at: Clock,
+    /// The commands whose operations have not been looked up yet, oldest first.
+    finished: Vec<Finished>,
+    logged: BTreeSet<Uuid>,
+}
+
+impl Session<'_, '_> {
+    async fn run(&mut self, console: &mut Console) -> Result<ExitStatus> {
+        let mut screen = Screen::open(console.layout().colour)?;
+        while self.samples_left != Some(0) {
+            let (width, height) = screen.size();
+            self.board.first.preview = frame::preview(height);
+            if self.background.is_idle()
+                && let Some(request) = self.next_request(width.into())
+            {
+                self.background.start(request);
+            }
+
+            let age = self.sampled_at.elapsed();
+            screen.draw(|frame| self.board.hidden_details = frame::draw(frame, self.board, age))?;
+            let key = tokio::select! {
+                key = screen.key() => key?,
+                (answer, took) = self.background.answer() => {
+                    self.accept(answer, took);
+                    None
+                }
+                () = tokio::time::sleep(TICK) => None,
+            };
+            let Some(key) = key else { continue };
+
+            self.pressed_at = Clock::now();
+            match self.board.press(key) {
+                Action::Nothing => {}
+                Action::Quit => break,
+                Action::Interrupt => {
+                    return Err(Error::new(ExitStatus::Interrupted, "interrupted"));
+                }
+                Action::Run(words) => {
+                    drop(screen);
+                    self.run_command(console, words).await?;
+                    screen = Screen::open(console.layout().colour)?;
+                }
+            }
+        }
+        Ok(ExitStatus::Ok)
+    }
+
+    async fn run_command(&mut self, console: &mut Console, words: Vec<String>) -> Result<()> {
+        let _interrupts = leave_interrupts_to_child();
+        console.print(&format!("\n$ {}\n", child::shown(&words)))?;
+        let since = self.sample.vitals.now;
+
+        // A read that is under way must end, or its transaction would stay open during the prompt.
+        let mut answered = None;
+        let exit = {
+            let command = async {
+                let exit = self.launcher.run(&words).await?;
+                Screen::pause("\nPress Enter to return to the list ")
+                    .await
+                    .map(|()| exit)
+            };
+            tokio::pin!(command);
+
+            loop {
+                tokio::select! {
+                    exit = &mut command => break exit?,
+                    answer = self.background.answer() => answered = Some(answer),
+                }
+            }
+        };
+
+        answered
+            .into_iter()
+            .for_each(|(answer, took)| self.accept(answer, took));
+
+        // After a cancelled command, the same key must act on the same rows, not on the one under
+        // the cursor.
+        if matches!(exit, Some(0 | 3)) {
+            self.board.page_mut().clear_marks();
+        }
+
+        self.finished.push(Finished { words, exit, since });
+        Ok(())
+    }
+
+    fn next_request(&mut self, width: usize) -> Option<Request> {
+        if let Some(finished) = self.finished.first() {
+            return Some(Request::Operations(finished.words.clone(), finished.since));
+        }
+        if self.pace.wait().is_zero() {
+            return Some(Request::Sample);
+        }
+
+        let page = self.board.page();
+        let stale = page
+            .sections
+            .iter()
+            .filter(|section| !section.is_current && !section.heading.gone);
+        if let Some(listing) = stale.filter_map(|section| section.listing.clone()).next() {
+            return Some(Request::List(listing));
+        }
+
+        let row = page.selection()?.row();
+        let is_read = self
+            .board
+            .report
+            .as_ref()
+            .is_some_and(|(read, _)| *read == row.details);
+        let is_wanted = row.details.command().is_some()
+            && !row.gone
+            && self.pressed_at.elapsed() >= DETAILS_DELAY;
+
+        (is_wanted && !is_read).then(|| Request::Details(row.details.clone(), width))
+    }
+
+    fn accept(&mut self, answer: Answer, took: Duration) {
+        match answer {
+            Answer::Sample(sample) => {
+                self.pace.sampled(took);
+                self.samples_left = self.samples_left.map(|left| left.saturating_sub(1));
+                match *sample {
+                    Ok(sample) => {
+                        self.sample = sample.after(Some(&self.sample));
+                        self.show_sample();
+                    }
+                    // Keep going, because the server may come back.
+                    Err(error) => self.board.trouble = Some(error.with_causes()),
+                }
+            }
+            Answer::List(listing, rows) => {
+                self.pace.spent(took);
+                let sections = self.board.first.sections.iter_mut();
+                let sections = sections.chain(
+                    self.board
+                        .opened
+                        .iter_mut()
+                        .flat_map(|page| &mut page.sections),
+                );
+
+                for section in sections.filter(|section| {
+                    section.listing.as_ref() == Some(&listing) && !section.heading.gone
+                }) {
+                    section.update_rows(rows.clone());
+                    section.is_current = true;
+                }
+            }
+            Answer::Details(details, lines) => self.board.report = Some((details, lines)),
+            Answer::Operations(operations) => {
+                // Without the audit log, the entry has only the exit code.
+                let mut operations = operations.unwrap_or_default();
+                operations.retain(|operation| self.logged.insert(operation.operation_id));
+                let (entry, undone) = self.finished.remove(0).entry(&operations);
+                self.board.record(entry, undone);
+                self.board.report = None;
+                self.board.expire();
+                self.pace.hurry();
+            }
+        }
+    }
+
+    fn show_sample(&mut self) {
+        let sample = &self.sample;
+        let board = &mut *self.board;
+        let service = &sample.vitals;
+
+        if board.trouble.take().is_some() || self.listed_at.elapsed() >= LIST_LIFETIME {
+            self.listed_at = Clock::now();
+            board.expire();
+        }
+
+        self.sampled_at = Clock::now();
+        board.first.update(outline::sections(sample));
+        let vitals = &mut board.vitals;
+        (vitals.now, vitals.is_complete) = (service.now, service.is_complete());
+        (vitals.instances, vitals.table) = (
+            overview::live_instances(service),
+            overview::table(service, service.now),
+        );
+
+        let states = [
+            WorkState::Waiting,
+            WorkState::Retrying,
+            WorkState::Scheduled,
+        ];
+        let rows = WorkTable::ALL
+            .into_iter()
+            .flat_map(|table| states.map(|state| service.rows(table, state)));
+        vitals.trend.extend(
+            rows.sum::<Option<i64>>()
+                .map(|backlog| (backlog, sample.dead_letters_per_minute())),
+        );
+
+        vitals
+            .trend
+            .drain(..vitals.trend.len().saturating_sub(HISTORY));
+    }
+}

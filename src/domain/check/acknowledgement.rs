@@ -1,0 +1,116 @@
+//! Silencing a check: until a time, and only while it does not get worse.
+
+use std::collections::BTreeMap;
+
+use super::{Measured, State, Unit};
+use crate::base::instant::Instant;
+
+/// A snapshot of a check at the time it was acknowledged.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Acknowledged {
+    pub state: State,
+    /// Its known numbers at that time, by label.
+    pub numbers: BTreeMap<String, f64>,
+    pub at: Instant,
+    pub until: Instant,
+}
+
+impl Acknowledged {
+    /// Whether the acknowledgement still silences the check.
+    pub fn holds(&self, now: Instant, state: State, measured: &[Measured]) -> bool {
+        now < self.until
+            && state <= self.state
+            && !measured.iter().any(|one| self.got_worse(now, one))
+    }
+
+    /// Whether a value is further out of range than when it was acknowledged.
+    ///
+    /// Ages grow anyway, so an age is only worse if it has grown by more than the elapsed time.
+    fn got_worse(&self, now: Instant, measured: &Measured) -> bool {
+        let Some(number) = measured.value.number() else {
+            return false;
+        };
+
+        let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
+        let then = self.numbers.get(&measured.label);
+
+        // Ages are whole seconds, so allow one second for rounding.
+        if measured.unit == Unit::Age && then.is_some_and(|then| number <= then + elapsed + 1.0) {
+            return false;
+        }
+
+        let ranges = [&measured.thresholds.warning, &measured.thresholds.critical];
+        ranges
+            .into_iter()
+            .flatten()
+            .any(|range| range.distance(number) > then.and_then(|then| range.distance(*then)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::domain::check::{Thresholds, Value, numbers};
+
+    fn measured(unit: Unit, number: f64) -> Vec<Measured> {
+        let thresholds = Thresholds {
+            warning: "5".parse().ok(),
+            critical: "100".parse().ok(),
+        };
+
+        vec![Measured {
+            label: "x".to_owned(),
+            unit,
+            value: Value::Known(number),
+            thresholds,
+        }]
+    }
+
+    fn holds(unit: Unit, then: f64, now: f64, after: u64) -> bool {
+        let state = |number| measured(unit, number)[0].state();
+        let at = Instant::from_unix_micros(0);
+        let until = at.saturating_add(Duration::from_secs(3600));
+        let acknowledged = Acknowledged {
+            state: state(then),
+            numbers: numbers(&measured(unit, then)),
+            at,
+            until,
+        };
+
+        let later = at.saturating_add(Duration::from_secs(after));
+        acknowledged.holds(later, state(now), &measured(unit, now))
+    }
+
+    #[test]
+    fn an_acknowledgement_holds_while_nothing_gets_worse() {
+        assert!(holds(Unit::Count, 10.0, 10.0, 60));
+        assert!(holds(Unit::Count, 10.0, 7.0, 60));
+        assert!(!holds(Unit::Count, 10.0, 11.0, 60));
+        assert!(!holds(Unit::Count, 10.0, 200.0, 60), "another state");
+        assert!(holds(Unit::Count, 200.0, 150.0, 60));
+    }
+
+    #[test]
+    fn an_age_that_was_reset_is_not_worse() {
+        assert!(holds(Unit::Age, 0.0, 0.0, 1));
+        assert!(holds(Unit::Age, 10.0, 2.0, 60));
+    }
+
+    #[test]
+    fn an_acknowledgement_expires() {
+        assert!(holds(Unit::Count, 10.0, 10.0, 3599));
+        assert!(!holds(Unit::Count, 10.0, 10.0, 3600));
+    }
+
+    #[test]
+    fn an_age_may_grow_as_fast_as_time() {
+        assert!(holds(Unit::Age, 10.0, 70.0, 60));
+        assert!(
+            !holds(Unit::Age, 10.0, 75.0, 60),
+            "something older turned up"
+        );
+        assert!(!holds(Unit::Age, 10.0, 130.0, 120), "it became critical");
+    }
+}

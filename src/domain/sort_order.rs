@@ -1,0 +1,162 @@
+//! The sort orders of lists, and positions in a list sorted by time.
+
+use std::cmp::Reverse;
+
+use clap::ValueEnum;
+use uuid::Uuid;
+
+use crate::base::cursor::Position;
+use crate::base::ids::parse_uuid;
+use crate::base::instant::Instant;
+
+/// Which way a list goes through time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum TimeOrder {
+    /// Newest first
+    #[default]
+    Newest,
+    /// Oldest first
+    Oldest,
+}
+
+/// The orders of poison candidates.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum CandidateOrder {
+    /// Most attempts first (failures, for projections), then oldest
+    #[default]
+    Attempts,
+    /// Newest first
+    Newest,
+    /// Oldest first
+    Oldest,
+}
+
+/// A position in a list sorted by time. All positions of one list use the same variant.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TimePlace<K> {
+    Newest(Reverse<K>),
+    Oldest(K),
+}
+
+impl<K> TimePlace<K> {
+    pub fn of(order: TimeOrder, key: K) -> Self {
+        match order {
+            TimeOrder::Newest => Self::Newest(Reverse(key)),
+            TimeOrder::Oldest => Self::Oldest(key),
+        }
+    }
+
+    pub fn key(&self) -> &K {
+        match self {
+            Self::Newest(Reverse(key)) | Self::Oldest(key) => key,
+        }
+    }
+
+    pub fn order(&self) -> TimeOrder {
+        match self {
+            Self::Newest(_) => TimeOrder::Newest,
+            Self::Oldest(_) => TimeOrder::Oldest,
+        }
+    }
+}
+
+/// For "oldest first", a marker precedes the parts of the key.
+impl<K: Position> Position for TimePlace<K> {
+    fn parts(&self) -> Vec<String> {
+        let word = (self.order() == TimeOrder::Oldest).then(|| OLDEST.to_owned());
+        word.into_iter().chain(self.key().parts()).collect()
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        match parts {
+            [OLDEST, key @ ..] => Some(Self::Oldest(K::from_parts(key)?)),
+            key => Some(Self::Newest(Reverse(K::from_parts(key)?))),
+        }
+    }
+}
+
+const OLDEST: &str = "oldest";
+
+impl Position for Uuid {
+    fn parts(&self) -> Vec<String> {
+        vec![self.to_string()]
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        let [id] = parts else { return None };
+        parse_uuid(id).ok()
+    }
+}
+
+/// The position of a dead letter in a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DeadLetterPosition {
+    /// `None` if the list is sorted by id alone. Versions up to 0.2.0 did that, and a list that one
+    /// of them began continues that way, so that it neither skips nor repeats a row.
+    pub dead_lettered_at: Option<Instant>,
+    pub id: Uuid,
+}
+
+impl Position for DeadLetterPosition {
+    fn parts(&self) -> Vec<String> {
+        match self.dead_lettered_at {
+            Some(time) => (time, self.id).parts(),
+            None => self.id.parts(),
+        }
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        if let Some((time, id)) = Position::from_parts(parts) {
+            return Some(Self {
+                dead_lettered_at: Some(time),
+                id,
+            });
+        }
+
+        Some(Self {
+            dead_lettered_at: None,
+            id: Uuid::from_parts(parts)?,
+        })
+    }
+}
+
+impl Position for (Instant, Uuid) {
+    fn parts(&self) -> Vec<String> {
+        vec![self.0.to_pg_micros().to_string(), self.1.to_string()]
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        let [time, id] = parts else { return None };
+        Some((
+            Instant::from_pg_micros(time.parse().ok()?),
+            parse_uuid(id).ok()?,
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::cursor::Cursor;
+
+    #[test]
+    fn a_place_keeps_its_order_in_a_cursor() {
+        let key = (Instant::from_pg_micros(-5), Uuid::now_v7());
+        for order in [TimeOrder::Newest, TimeOrder::Oldest] {
+            let place = TimePlace::of(order, key);
+            let cursor: Cursor = Cursor::encode(&place, "orders~svc")
+                .to_string()
+                .parse()
+                .unwrap();
+            assert_eq!(cursor.decode(), Ok((place, "orders~svc".to_owned())));
+        }
+    }
+
+    #[test]
+    fn the_newest_or_the_oldest_is_the_smallest_place() {
+        let early = Uuid::from_u128(1);
+        let late = Uuid::from_u128(2);
+        assert!(TimePlace::of(TimeOrder::Newest, late) < TimePlace::of(TimeOrder::Newest, early));
+        assert!(TimePlace::of(TimeOrder::Oldest, early) < TimePlace::of(TimeOrder::Oldest, late));
+    }
+}

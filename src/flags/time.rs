@@ -1,0 +1,97 @@
+//! Times on the command line, resolved against the server's clock.
+//!
+//! A future time is resolved only once, so that the plan, the change and the record agree.
+
+use std::cell::OnceCell;
+
+use serde_json::json;
+
+use crate::base::instant::Instant;
+use crate::base::time_bound::Bound;
+use crate::base::time_input::parse_coming_time;
+use crate::error::{Error, Result};
+
+/// An optional time that must be in the future.
+#[derive(Debug)]
+pub struct Moment {
+    flag: &'static str,
+    text: Option<String>,
+    instead: &'static str,
+    at: OnceCell<Instant>,
+}
+
+impl Moment {
+    pub fn none() -> Self {
+        Self {
+            flag: "",
+            text: None,
+            instead: "",
+            at: OnceCell::new(),
+        }
+    }
+
+    /// Validates the value of `flag`. `instead` is the hint to show if the time has passed.
+    pub fn new(flag: &'static str, text: Option<String>, instead: &'static str) -> Result<Self> {
+        let moment = Self {
+            flag,
+            text,
+            instead,
+            at: OnceCell::new(),
+        };
+
+        // Any clock will do for a syntax check.
+        moment.parse(Instant::from_unix_micros(0))?;
+        Ok(moment)
+    }
+
+    /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the
+    /// future.
+    pub fn fix(&self, now: Instant) -> Result<Option<Instant>> {
+        if let Some(at) = self.at.get() {
+            return Ok(Some(*at));
+        }
+        let Some(at) = self.parse(now)? else {
+            return Ok(None);
+        };
+
+        if at <= now {
+            return Err(
+                Error::usage(format!("{} is not in the future", self.flag)).hint(self.instead)
+            );
+        }
+
+        Ok(Some(*self.at.get_or_init(|| at)))
+    }
+
+    /// The resolved time, if there is one.
+    pub fn at(&self) -> Option<Instant> {
+        self.at.get().copied()
+    }
+
+    /// The value to record: the resolved time, or the original text if it is not resolved yet.
+    pub fn recorded(&self) -> Option<String> {
+        json!(self.at())
+            .as_str()
+            .map(str::to_owned)
+            .or_else(|| self.text.clone())
+    }
+
+    fn parse(&self, now: Instant) -> Result<Option<Instant>> {
+        let Some(text) = &self.text else {
+            return Ok(None);
+        };
+        let time = parse_coming_time(text, now);
+        time.map(Some)
+            .map_err(|problem| Error::usage(format!("{}: {problem}", self.flag)))
+    }
+}
+
+/// Parses the value of a flag such as `--older-than`, which is a time or a duration.
+pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
+    let Some(text) = text else { return Ok(None) };
+    // This machine's clock is good enough to tell which day `today` is.
+    let now = Instant::from_unix_micros(chrono::Utc::now().timestamp_micros());
+    let bound = Bound::parse(&text).and_then(|bound| bound.unless_skipped(now));
+    let bound = bound.map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
+    Ok(Some(bound))
+}

@@ -1,0 +1,253 @@
+//! Data that several checks share, fetched at most once per service.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::domain::diagnosis::Circumstances;
+use crate::domain::invariant::Invariant;
+use crate::domain::saga::repair::State;
+use crate::domain::saga::{Definition, Standing};
+use crate::error::{Error, ExitStatus, Result};
+use crate::session::context::Context;
+use crate::store::ReadTx;
+use crate::store::operator::repairs;
+use crate::store::service::dead_letters::totals::{self, DeadLetterTotals};
+use crate::store::service::partial_reads::Part;
+use crate::store::service::sagas;
+use crate::store::service::streams::{self, BlockedFilter, BlockedLanes};
+use crate::store::service::work_rows::overview::{self, States};
+
+#[derive(Clone, Debug)]
+pub struct CheckOptions {
+    /// The number of attempts at which a message becomes a poison candidate.
+    pub min_attempts: i32,
+    /// Counts only dead letters that are at most this old.
+    pub new_within: Option<Duration>,
+    /// Whether the checks were asked for by name.
+    pub named: bool,
+    /// Whether the result is for a to-do list, rather than for a monitoring system.
+    pub for_people: bool,
+    /// Whether to look for the library's sagas.
+    pub library_sagas: bool,
+    /// How many blocked streams to fetch individually.
+    pub streams: i64,
+    /// Whether to count their followers even without a suitable index.
+    pub followers: bool,
+    /// Whether to count dead letters per hour.
+    pub dead_letters_by_hour: bool,
+    /// The configured sagas, or the error from loading them.
+    pub definitions: Cached<Vec<Definition>>,
+    /// The invariants, or the error from loading them.
+    pub invariants: Cached<Vec<Invariant>>,
+}
+
+impl CheckOptions {
+    /// The default options, with sagas and invariants from the settings.
+    pub fn of(context: &Context<'_>, min_attempts: i32) -> Self {
+        let sagas = context
+            .settings
+            .sagas
+            .known("which sagas exist")
+            .map(|sagas| sagas.value.clone());
+        let invariants = Cached::from(context.invariants());
+        let definitions = Cached::from(sagas);
+
+        Self {
+            min_attempts,
+            new_within: None,
+            named: false,
+            for_people: false,
+            library_sagas: context.settings.library_sagas.value,
+            streams: 1,
+            followers: false,
+            dead_letters_by_hour: false,
+            definitions,
+            invariants,
+        }
+    }
+}
+
+/// The data fetched so far for one service.
+#[derive(Debug)]
+pub struct ServiceCache {
+    pub options: CheckOptions,
+    /// The parts that were read instead of their whole tables.
+    pub parts: Vec<Part>,
+    sagas: Cached<SagaCounts>,
+    pub states: Cached<States>,
+    pub circumstances: Cached<Circumstances>,
+    pub streams: Cached<BlockedLanes>,
+    pub dead_letters: Cached<DeadLetterTotals>,
+}
+
+impl ServiceCache {
+    pub fn new(options: CheckOptions) -> Self {
+        let sagas = Cached::Empty;
+        let states = Cached::Empty;
+        let circumstances = Cached::Empty;
+        Self {
+            options,
+            parts: Vec::new(),
+            sagas,
+            states,
+            circumstances,
+            streams: Cached::Empty,
+            dead_letters: Cached::Empty,
+        }
+    }
+
+    pub async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
+        if let Cached::Empty = self.sagas {
+            self.sagas = Cached::from(match self.options.definitions.get() {
+                Ok(definitions) => SagaCounts::count(tx, definitions).await,
+                Err(why) => Err(why),
+            });
+        }
+        self.sagas.get()
+    }
+
+    pub fn invariants(&self) -> Result<&[Invariant]> {
+        self.options.invariants.get().map(Vec::as_slice)
+    }
+
+    pub async fn states(&mut self, tx: &mut ReadTx<'_>) -> Result<&States> {
+        if let Cached::Empty = self.states {
+            self.states = Cached::from(overview::states(tx, self.options.min_attempts).await);
+        }
+        self.states.get()
+    }
+
+    pub async fn circumstances(&mut self, tx: &mut ReadTx<'_>) -> Result<&Circumstances> {
+        if let Cached::Empty = self.circumstances {
+            self.circumstances = Cached::from(streams::circumstances(tx).await);
+        }
+        self.circumstances.get()
+    }
+
+    pub async fn streams(&mut self, tx: &mut ReadTx<'_>) -> Result<&BlockedLanes> {
+        if let Cached::Empty = self.streams {
+            self.streams = Cached::from(self.survey(tx).await);
+        }
+        self.streams.get()
+    }
+
+    async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
+        // A part does not show that the rest hides nothing, and counting followers may scan all of
+        // it.
+        let whole = !self.parts.contains(&Part::Outbox);
+        let hidden = self
+            .states(tx)
+            .await?
+            .iter()
+            .filter(|(_, counts)| counts.hidden > 0);
+        let hidden_in = whole.then(|| hidden.map(|(table, _)| *table).collect());
+        let limit = self.options.streams;
+        let count_followers = self.options.followers && whole;
+        let filter = BlockedFilter {
+            hidden_in,
+            count_followers,
+            ..BlockedFilter::default()
+        };
+        let circumstances = self.circumstances(tx).await?;
+
+        streams::blocked(tx, &filter, None, circumstances, limit).await
+    }
+
+    /// Fails with a schema error (7) if the service keeps no dead letters.
+    pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
+        if let Cached::Empty = self.dead_letters {
+            self.dead_letters = Cached::from(
+                totals::count(
+                    tx,
+                    self.options.new_within,
+                    self.options.dead_letters_by_hour,
+                )
+                .await,
+            );
+        }
+        self.dead_letters.get()
+    }
+}
+
+#[derive(Debug, Default)]
+pub struct SagaCounts {
+    pub kinds: usize,
+    /// The kind and id of each saga whose compensation failed.
+    pub failed: BTreeSet<(String, String)>,
+    /// How many of `failed` appear as such in `saga list`. The others are known only from their
+    /// repair record.
+    pub listed: usize,
+    /// How many meet one of their definition's tests for being stuck.
+    pub stuck: i64,
+    /// One error message for each kind that could not be read.
+    pub unread: Vec<String>,
+}
+
+impl SagaCounts {
+    pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[Definition]) -> Result<Self> {
+        let mut counts = Self {
+            kinds: definitions.len(),
+            ..Self::default()
+        };
+        let now = tx.now();
+        for definition in definitions {
+            let name = &definition.name;
+            let failed = &mut counts.failed;
+            let listed = &mut counts.listed;
+            let stuck = &mut counts.stuck;
+            let read = sagas::each_in_savepoint(tx, definition, |saga| {
+                if definition.standing(&saga) == Standing::CompensationFailed {
+                    *listed += usize::from(failed.insert((name.clone(), saga.saga_id.clone())));
+                }
+                let judgement = definition.judge(&saga, now);
+                *stuck +=
+                    i64::from(judgement.is_some_and(|judgement| !judgement.reasons.is_empty()));
+            });
+            if let Err(error) = read.await? {
+                counts.unread.push(error.with_causes());
+            }
+
+            let open = repairs::of_sagas(tx, name, None).await?;
+            let failed = open
+                .into_iter()
+                .filter(|repair| repair.state == State::CompensationFailed);
+
+            counts
+                .failed
+                .extend(failed.map(|repair| (name.clone(), repair.saga_id)));
+        }
+
+        Ok(counts)
+    }
+}
+
+/// A cached result. Errors are cached too, so the next check does not repeat a query that timed
+/// out.
+#[derive(Clone, Debug)]
+pub enum Cached<T> {
+    Empty,
+    Loaded(T),
+    Failed(ExitStatus, String, Vec<String>),
+}
+
+impl<T> From<Result<T>> for Cached<T> {
+    fn from(result: Result<T>) -> Self {
+        match result {
+            Ok(value) => Self::Loaded(value),
+            Err(error) => Self::Failed(error.status(), error.with_causes(), error.hints().to_vec()),
+        }
+    }
+}
+
+impl<T> Cached<T> {
+    /// Returns the value, or a copy of the cached error.
+    pub fn get(&self) -> Result<&T> {
+        match self {
+            Self::Loaded(value) => Ok(value),
+            Self::Empty => Err(Error::bug("the data for a check was not loaded")),
+            Self::Failed(status, message, hints) => Err(hints
+                .iter()
+                .fold(Error::new(*status, message), |error, hint| error.hint(hint))),
+        }
+    }
+}

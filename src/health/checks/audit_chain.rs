@@ -1,0 +1,80 @@
+//! Whether the latest audit records link up and match the data they describe.
+//!
+//! Verifying the whole chain gets slower as it grows, so that is left to `audit verify`. The
+//! message names the range checked.
+
+use super::{Measure, Probe, Reading, ServiceCache};
+use crate::domain::audit_chain::{Break, Chain};
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::operator::audit::{self, Record};
+
+const TAIL: i32 = 200;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "audit-chain",
+    measures: &[Measure::count("audit-chain", "", "0")],
+    prefetch: |tx, _| audit::ask_about_end(tx, TAIL),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+    let Some((head, records)) = audit::end(tx, TAIL).await? else {
+        return Ok(broken("the head of the audit chain is missing".to_owned()));
+    };
+
+    let before = (head.sequence - i64::from(TAIL)).max(0);
+    let end = head.sequence;
+    if head.last.unwrap_or(0) > end {
+        return Ok(broken_at(end + 1, Break::Head));
+    }
+
+    match follow(before, &records).and_then(|chain| chain.finish(end, &head.hash)) {
+        Err((sequence, found)) => return Ok(broken_at(sequence, found)),
+        Ok(()) if records.is_empty() => {
+            return Ok(Reading::new(
+                [Value::Known(0.0)],
+                "the audit log is empty".to_owned(),
+                VERIFY,
+            ));
+        }
+        Ok(()) => {}
+    }
+
+    let compared = match audit::difference_at_end(tx, TAIL).await? {
+        Some(Some(found)) => {
+            return Ok(broken(format!(
+                "entry {} doesn't match the data it records",
+                found.sequence
+            )));
+        }
+        Some(None) => "intact and match the data they record",
+        None => "intact, but were not compared with the data they record before the timeout",
+    };
+    let message = format!("entries {} to {end} of {end} are {compared}", before + 1);
+
+    Ok(Reading::new([Value::Known(0.0)], message, VERIFY))
+}
+
+/// Verifies the records that follow record `before`, trusting the chain up to that point.
+fn follow(before: i64, records: &[Record]) -> Result<Chain, (i64, Break)> {
+    let mut chain = match records.first() {
+        Some(first) if before > 0 => Chain::after(before, &first.previous_hash),
+        _ => Chain::default(),
+    };
+    records
+        .iter()
+        .try_for_each(|record| chain.follow(&record.link()))?;
+    Ok(chain)
+}
+
+const VERIFY: &str = "audit verify";
+
+fn broken_at(sequence: i64, found: Break) -> Reading {
+    broken(format!("broken at entry {sequence}: {found}"))
+}
+
+fn broken(message: String) -> Reading {
+    Reading::new([Value::Known(1.0)], message, VERIFY).need("the audit log was tampered with", None)
+}

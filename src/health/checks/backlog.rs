@@ -1,0 +1,28 @@
+//! Rows that wait: to be claimed, for their next try, or for their time.
+
+use super::{Measure, Probe, Reading, ServiceCache};
+use crate::domain::check::Value;
+use crate::domain::work_row::WorkState;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::work_rows::overview;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "backlog",
+    measures: &[Measure::count("backlog", "10000", "100000")],
+    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let states = cache.states(tx).await?;
+    let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
+    let waiting = of(WorkState::Waiting);
+    let retrying = of(WorkState::Retrying);
+    let scheduled = of(WorkState::Scheduled);
+    let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
+    let backlog = waiting + retrying + scheduled;
+    let need = format!("{backlog} messages are waiting");
+
+    Ok(Reading::new([Value::count(backlog)], message, "overview").need(need, Some("watch")))
+}

@@ -1,0 +1,48 @@
+//! Dead letters that await a decision.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::base::duration;
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::dead_letters::totals;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "dead-letters",
+    measures: &[Measure::count("dead-letters", "0", "100")],
+    prefetch: |tx, options| {
+        vec![totals::ask(
+            tx,
+            options.new_within,
+            options.dead_letters_by_hour,
+        )]
+    },
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let mut command = "dlq list --status undecided".to_owned();
+    let mut since = String::new();
+    if let Some(within) = cache.options.new_within {
+        let within = duration::argument(within);
+        command = format!("{command} --newer-than {within}");
+        since = format!(" in the last {within}");
+    }
+
+    let totals = cache.dead_letters(tx).await?;
+    let count = totals.undecided();
+    let letters = counted(count, "undecided dead letter", "undecided dead letters");
+    let reading = Reading::new([Value::count(count)], format!("{letters}{since}"), command);
+
+    Ok(match totals.needing_decision() {
+        0 => reading,
+        waiting => {
+            let need = counted(
+                waiting,
+                "dead letter needs a decision",
+                "dead letters need a decision",
+            );
+            reading.need(need, Some("dlq groups --status needs-decision"))
+        }
+    })
+}

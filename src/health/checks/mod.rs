@@ -1,0 +1,197 @@
+//! The list of checks. Each is defined in its own file.
+
+mod audit_chain;
+mod backlog;
+mod blocked_streams;
+mod compensation_failed;
+mod dead_letters;
+mod health;
+mod instances;
+mod interrupted_operations;
+mod invariants;
+mod library_sagas;
+mod oldest;
+mod parked_overdue;
+mod pending_approvals;
+mod poison;
+mod runner;
+pub(super) mod standby;
+mod stuck_sagas;
+
+use std::future::Future;
+use std::pin::Pin;
+
+use super::cache::{CheckOptions, SagaCounts, ServiceCache};
+use crate::base::text::counted;
+use crate::domain::check::{Unit, Value};
+use crate::domain::diagnosis::Problem;
+use crate::error::Result;
+use crate::store::service::partial_reads::Part;
+use crate::store::{ReadTx, Statement};
+
+/// Every check, in the order in which they are run and shown.
+pub const PROBES: &[Probe] = &[
+    standby::PROBE,
+    dead_letters::PROBE,
+    oldest::PROBE,
+    poison::PROBE,
+    blocked_streams::PROBE,
+    backlog::PROBE,
+    parked_overdue::PROBE,
+    compensation_failed::PROBE,
+    stuck_sagas::PROBE,
+    library_sagas::PROBE,
+    pending_approvals::PROBE,
+    interrupted_operations::PROBE,
+    runner::PROBE,
+    invariants::PROBE,
+    instances::PROBE,
+    audit_chain::PROBE,
+    health::PARTITION_MAP,
+    health::ROLES,
+    health::SCHEDULES,
+    health::EVENT_BODIES,
+    health::REWINDS,
+    health::MAINTENANCE,
+];
+
+/// The definition of one check.
+pub struct Probe {
+    pub name: &'static str,
+    /// The numbers it measures, the main one first.
+    pub measures: &'static [Measure],
+    /// The queries it will run, so that those of all checks can be sent together.
+    pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
+    /// Returns one value per measure, in the same order.
+    pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> ProbeFuture<'l>,
+}
+
+impl Probe {
+    /// What the check reads of a very large table. Its numbers can only grow with the rest.
+    pub fn part(&self) -> Option<Part> {
+        match self.name {
+            "dead-letters" => Some(Part::DeadLetters),
+            "oldest" | "poison" | "blocked-streams" | "backlog" => Some(Part::Outbox),
+            _ => None,
+        }
+    }
+}
+
+pub type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
+
+/// A number that a check measures.
+pub struct Measure {
+    /// The label in performance data.
+    pub label: &'static str,
+    pub unit: Unit,
+    /// The default range outside of which the state is WARNING. Empty means never.
+    pub warning: &'static str,
+    /// The same for CRITICAL.
+    pub critical: &'static str,
+}
+
+impl Measure {
+    const fn count(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+        Self {
+            label,
+            unit: Unit::Count,
+            warning,
+            critical,
+        }
+    }
+
+    const fn age(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+        Self {
+            label,
+            unit: Unit::Age,
+            warning,
+            critical,
+        }
+    }
+}
+
+/// The result of a check, before thresholds are applied.
+pub struct Reading {
+    /// Empty if there is nothing to judge, which omits the check from the report.
+    pub values: Vec<Value>,
+    pub message: String,
+    /// A command that shows or fixes the problem, without the program name.
+    pub command: String,
+    /// What needs attention if the state is not OK.
+    pub need: Option<Need>,
+}
+
+/// A short description of what needs attention, and the command to start with.
+#[derive(Clone, Debug)]
+pub struct Need {
+    /// `2 streams are stuck`.
+    pub text: String,
+    /// Without whizbang's name.
+    pub command: String,
+    /// What to do, if the command alone doesn't say.
+    pub remedy: Option<String>,
+}
+
+impl Reading {
+    /// The result for a feature that is not in use.
+    fn nothing() -> Self {
+        Self {
+            values: Vec::new(),
+            message: String::new(),
+            command: String::new(),
+            need: None,
+        }
+    }
+
+    fn new(values: impl Into<Vec<Value>>, message: String, command: impl Into<String>) -> Self {
+        Self {
+            values: values.into(),
+            message,
+            command: command.into(),
+            need: None,
+        }
+    }
+
+    fn of_problem(values: impl Into<Vec<Value>>, problem: Problem) -> Self {
+        let remedy = Some(format!("{}. {}.", problem.detail, problem.remedy));
+        let reading = Self::new(values, problem.to_string(), &problem.command);
+        Self {
+            need: Some(Need {
+                text: problem.summary,
+                command: problem.command,
+                remedy,
+            }),
+            ..reading
+        }
+    }
+
+    /// Sets what needs attention. `command` defaults to the check's own.
+    fn need(self, text: impl Into<String>, command: Option<&str>) -> Self {
+        let command = command.unwrap_or(&self.command).to_owned();
+        Self {
+            need: Some(Need {
+                text: text.into(),
+                command,
+                remedy: None,
+            }),
+            ..self
+        }
+    }
+}
+
+/// Reports a count of sagas, as a lower bound if some could not be read.
+fn of_sagas(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
+    match sagas.unread.first() {
+        _ if sagas.kinds == 0 => Reading::new(
+            [Value::count(0)],
+            "no sagas are configured".to_owned(),
+            "config show",
+        ),
+        Some(why) => Reading::new(
+            [Value::at_least(count)],
+            format!("at least {message} ({why})"),
+            command,
+        ),
+        None => Reading::new([Value::count(count)], message, command),
+    }
+}

@@ -1,0 +1,56 @@
+//! The age of the oldest claimable row.
+
+use super::{Measure, Probe, Reading, ServiceCache};
+use crate::base::duration::{coarse, exact};
+use crate::domain::check::Value;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::work_rows::overview;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "oldest",
+    measures: &[Measure::age("oldest", "300", "1800")],
+    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let now = tx.now();
+    let states = cache.states(tx).await?;
+    let waiting = states
+        .iter()
+        .filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
+    let Some((since, table)) = waiting.min() else {
+        return Ok(Reading::new(
+            [Value::Known(0.0)],
+            "no rows are waiting".to_owned(),
+            COMMAND,
+        ));
+    };
+
+    // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
+    let age = match now.since(since) {
+        Some(age) => Value::Known(age.as_secs_f64().floor()),
+        None if since < now => Value::Unknown,
+        None => Value::Known(0.0),
+    };
+    let message = match now.since(since) {
+        Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
+        None => format!("the oldest waiting {table} row is dated {since}"),
+    };
+    let waited = now
+        .since(since)
+        .map_or_else(|| "for an unknown time".to_owned(), coarse);
+    let place = if table == WorkTable::Perspective {
+        "projection"
+    } else {
+        table.name()
+    };
+    let need = format!("{place} messages have waited {waited}");
+    let explain = format!("stream blocked --oldest --table {}", table.name());
+
+    Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))
+}
+
+const COMMAND: &str = "overview";

@@ -1,0 +1,66 @@
+//! Operations that await approval, and those that recently bypassed it.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::operator::checks;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "pending-approvals",
+    measures: &[
+        Measure::count("pending-approvals", "0", ""),
+        Measure::count("broken-glass", "0", ""),
+    ],
+    prefetch: |tx, _| vec![checks::ask_approvals(tx)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+    let now = tx.now();
+    let found = checks::approvals(tx).await?;
+    let mut message = counted(
+        found.waiting,
+        "operation is waiting for approval",
+        "operations are waiting for approval",
+    );
+    if let Some(since) = found.since {
+        message = format!("{message}, the oldest planned {}", since.relative_to(now));
+    }
+
+    if let Some(actor) = &found.broken_by {
+        let broken = counted(
+            found.broken,
+            "operation skipped approval",
+            "operations skipped approval",
+        );
+        message = format!("{message}; {broken} in the last day, most recently by {actor}");
+    }
+
+    let command = match (found.first_waiting, found.last_broken) {
+        (Some(_), _) if found.waiting > 1 => "audit list --state awaiting-approval".to_owned(),
+        (Some(waiting), _) => format!("operation show {waiting}"),
+        (None, Some(broken)) => format!("audit show {broken}"),
+        (None, None) => "operation list".to_owned(),
+    };
+
+    let need = match (found.waiting, found.broken) {
+        (0, broken) => counted(
+            broken,
+            "change skipped approval",
+            "changes skipped approval",
+        ),
+        (waiting, _) => counted(
+            waiting,
+            "change is waiting for approval",
+            "changes are waiting for approval",
+        ),
+    };
+
+    Ok(Reading::new(
+        [Value::count(found.waiting), Value::count(found.broken)],
+        message,
+        command,
+    )
+    .need(need, None))
+}

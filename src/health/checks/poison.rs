@@ -1,0 +1,30 @@
+//! Poison candidates of the three work tables.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::work_rows::overview;
+
+pub(in crate::health) const PROBE: Probe = Probe {
+    name: "poison",
+    measures: &[Measure::count("poison", "0", "100")],
+    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let min_attempts = cache.options.min_attempts;
+    let states = cache.states(tx).await?;
+    let count = states.values().map(|counts| counts.poison).sum();
+    let candidates = counted(count, "poison candidate", "poison candidates");
+    let message = format!("{candidates} with {min_attempts} or more attempts");
+    let command = match min_attempts {
+        DEFAULT_MAX_ATTEMPTS => "poison list".to_owned(),
+        other => format!("poison list --min-attempts {other}"),
+    };
+    let need = counted(count, "message keeps failing", "messages keep failing");
+
+    Ok(Reading::new([Value::count(count)], message, command).need(need, None))
+}

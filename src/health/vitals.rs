@@ -1,0 +1,245 @@
+//! The state of a service as `overview`, `watch` and `metrics` report it.
+//!
+//! It comes from the checks of `check`, so all four commands agree. An unreadable part does not
+//! affect the others.
+
+use super::attention::unknown;
+use crate::base::instant::Instant;
+use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
+use crate::error::{Error, ExitStatus, Result};
+use crate::health::{Cached, CheckOptions, Finding, Round, run_all_checks};
+use crate::session::context::Context;
+use crate::store::service::dead_letters::totals::DeadLetterTotals;
+use crate::store::service::partial_reads::Part;
+use crate::store::service::streams::{Blocked, BlockedLanes};
+use crate::store::service::work_rows::overview::{States, WorkCounts};
+use crate::store::{Decoded, ReadTx, Store};
+
+pub struct Vitals {
+    pub service: String,
+    /// The server's time when the checks began.
+    pub now: Instant,
+    pub findings: Vec<Finding>,
+    /// The parts that were read instead of their whole tables. Their counts are lower bounds.
+    pub parts: Vec<Part>,
+    pub states: Option<States>,
+    pub circumstances: Option<Circumstances>,
+    pub streams: Option<BlockedLanes>,
+    /// `None` if they are unreadable or the service keeps none.
+    pub dead_letters: Option<DeadLetterTotals>,
+    /// The errors from parts that could not be read, including those of [`Self::ask`].
+    pub errors: Vec<Error>,
+}
+
+pub struct DiagnosedLane {
+    pub lane: Blocked,
+    /// `None` if the head cannot be read. The lane's place is known even then.
+    pub cause: Option<Cause>,
+}
+
+/// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
+const FETCHED_STREAMS: i64 = 25;
+
+impl Vitals {
+    /// The options of the reports for people, which must all say the same.
+    pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
+        CheckOptions {
+            streams: FETCHED_STREAMS,
+            followers: true,
+            for_people: true,
+            ..CheckOptions::of(context, min_attempts)
+        }
+    }
+
+    /// Reads each service in scope. Fails only if nothing at all can be read of a service.
+    pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Vec<Self>> {
+        run_all_checks(store, options)
+            .await?
+            .into_iter()
+            .map(Self::of)
+            .collect()
+    }
+
+    fn of(round: Round) -> Result<Self> {
+        let cache = &round.cache;
+        let mut errors = Vec::new();
+        let states = part(&cache.states, &mut errors);
+        let mut circumstances = part(&cache.circumstances, &mut errors);
+        let streams = part(&cache.streams, &mut errors);
+        if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
+            circumstances.grouped.clone_from(&streams.grouped);
+        }
+
+        let dead_letters = match cache.dead_letters.get() {
+            // It is not an error for a service to keep no dead letters.
+            Err(error) if error.status() == ExitStatus::Schema => None,
+            _ => part(&cache.dead_letters, &mut errors),
+        };
+        let nothing = states.is_none() && circumstances.is_none() && dead_letters.is_none();
+        if nothing && !errors.is_empty() {
+            return Err(errors.swap_remove(0));
+        }
+
+        let parts = cache.parts.clone();
+        let Round {
+            service,
+            now,
+            findings,
+            ..
+        } = round;
+
+        let mut vitals = Self {
+            service,
+            now,
+            findings,
+            parts,
+            states,
+            circumstances,
+            streams,
+            dead_letters,
+            errors,
+        };
+        vitals.explain_oldest_wait();
+        Ok(vitals)
+    }
+
+    /// Adds the cause to the `oldest` finding, because that check only measures the wait.
+    fn explain_oldest_wait(&mut self) {
+        let oldest = WorkTable::ALL
+            .into_iter()
+            .filter_map(|table| Some((self.oldest_waiting(table)?, table)));
+        let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances)
+        else {
+            return;
+        };
+
+        let is_behind = |lane: &Blocked| {
+            lane.place.table == table.wh_name()
+                && lane.oldest_follower_at.is_some_and(|first| first == since)
+        };
+        let live = circumstances
+            .instances
+            .iter()
+            .filter(|instance| instance.live)
+            .count();
+        let why = match (circumstances.standstill(), live) {
+            (_, 0) if self.standby().is_some() => return,
+            (Some(standstill), _) => standstill.to_owned(),
+            _ if self.lanes().iter().any(is_behind) => {
+                "they are blocked by another message in their stream".to_owned()
+            }
+            _ if self.parts.contains(&Part::Outbox) => return,
+            (None, _) => "the instances are not keeping up".to_owned(),
+        };
+
+        let needs = self
+            .findings
+            .iter_mut()
+            .filter(|finding| finding.name == "oldest");
+
+        needs
+            .filter_map(|finding| finding.need.as_mut())
+            .for_each(|need| need.text.push_str(&format!(": {why}")));
+    }
+
+    /// Runs another query on this service. On failure, records the error and returns `None`.
+    pub async fn ask<T>(
+        &mut self,
+        store: &mut Store,
+        question: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+    ) -> Option<T> {
+        let answer = store.read_of(&self.service, question).await;
+        answer.map_err(|error| self.errors.push(error)).ok()
+    }
+
+    /// Whether everything was checked, so that no findings really means nothing to do.
+    pub fn is_complete(&self) -> bool {
+        let seen = self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
+        seen && unknown(&self.findings).next().is_none()
+    }
+
+    /// A table's row counts by state, or `None` if they could not be read.
+    pub fn table(&self, table: WorkTable) -> Option<WorkCounts> {
+        self.states.as_ref()?.get(&table).copied()
+    }
+
+    pub fn rows(&self, table: WorkTable, state: WorkState) -> Option<i64> {
+        Some(self.table(table)?.rows(state))
+    }
+
+    pub fn poison(&self, table: WorkTable) -> Option<i64> {
+        Some(self.table(table)?.poison)
+    }
+
+    /// When the table's oldest claimable row was stored.
+    pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
+        self.table(table)?.oldest_waiting
+    }
+
+    /// The counts of blocked and stuck streams across all tables.
+    pub fn survey(&self) -> Option<Survey> {
+        Some(self.streams.as_ref()?.survey())
+    }
+
+    /// The blocked lanes with the oldest heads.
+    pub fn lanes(&self) -> &[Blocked] {
+        self.streams.as_ref().map_or(&[], |streams| &streams.lanes)
+    }
+
+    /// Why a head does not move; `None` where it cannot be read.
+    pub fn cause(&self, lane: &Blocked) -> Option<Cause> {
+        match (&lane.head, &self.circumstances) {
+            (Decoded::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
+            _ => None,
+        }
+    }
+
+    pub fn diagnosed_lanes(&self) -> impl Iterator<Item = DiagnosedLane> {
+        self.lanes().iter().map(|lane| DiagnosedLane {
+            lane: lane.clone(),
+            cause: self.cause(lane),
+        })
+    }
+
+    pub fn last_heartbeat(&self) -> Option<Instant> {
+        self.circumstances
+            .as_ref()?
+            .instances
+            .iter()
+            .map(|instance| instance.last_heartbeat_at)
+            .max()
+    }
+
+    /// The result of the `standby` check, or `None` on a primary.
+    pub fn standby(&self) -> Option<&Finding> {
+        self.findings
+            .iter()
+            .find(|finding| finding.name == "standby")
+    }
+
+    /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent
+    /// instance is gone.
+    pub fn instances(&self) -> Option<(i64, i64)> {
+        let instances = &self.circumstances.as_ref()?.instances;
+        let live = instances.iter().filter(|instance| instance.live).count();
+        let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
+        let gone = instances.len() - live;
+        (gone == 0 || self.standby().is_none()).then(|| (count(live), count(gone)))
+    }
+
+    /// The exit code of the first error in any of these services, or success.
+    pub fn status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
+        services
+            .into_iter()
+            .flat_map(|service| &service.errors)
+            .next()
+            .map_or(ExitStatus::Ok, Error::status)
+    }
+}
+
+/// Returns a cached value, or adds its error to `errors`.
+fn part<T: Clone>(seen: &Cached<T>, errors: &mut Vec<Error>) -> Option<T> {
+    seen.get().cloned().map_err(|error| errors.push(error)).ok()
+}

@@ -1,0 +1,171 @@
+//! Quotes words for a shell, and arranges a command line so that no value is mistaken for a flag.
+
+use crate::base::text::escape_terminal;
+
+fn is_plain(c: char) -> bool {
+    c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/')
+}
+
+/// Quotes a value for the shell, if necessary.
+///
+/// A value that begins with `-` is always quoted, which is how [`CommandLine`] tells it from a
+/// flag.
+pub fn quote(value: &str) -> String {
+    let looks_like_flag = value.starts_with('-') && value != "-";
+    if !value.is_empty() && !looks_like_flag && value.chars().all(is_plain) {
+        value.to_owned()
+    } else if escape_terminal(value) == value {
+        format!("'{}'", value.replace('\'', r"'\''"))
+    } else {
+        // These characters are never printed as they are, and only `$'..'` turns escapes back into
+        // them.
+        format!("$'{}'", value.bytes().map(escape_byte).collect::<String>())
+    }
+}
+
+fn escape_byte(byte: u8) -> String {
+    match byte {
+        b'\t' => r"\t".to_owned(),
+        b'\n' => r"\n".to_owned(),
+        b'\\' => r"\\".to_owned(),
+        b' '..=b'~' if byte != b'\'' => char::from(byte).to_string(),
+        _ => format!("\\{byte:03o}"),
+    }
+}
+
+/// Quotes an argument as the user typed it, which may be a flag.
+pub fn quote_argument(argument: &str) -> String {
+    if !argument.starts_with('-') {
+        return quote(argument);
+    }
+
+    match argument.split_at(argument.find(|c| !is_plain(c)).unwrap_or(argument.len())) {
+        (flag, "") => flag.to_owned(),
+        (flag, rest) => match rest.strip_prefix('=') {
+            Some(value) => format!("{flag}={}", quote(value)),
+            None => format!("{flag}{}", quote(rest)),
+        },
+    }
+}
+
+/// The quoted words of a command.
+#[derive(Debug, Default)]
+pub struct CommandLine {
+    words: Vec<String>,
+    /// Operands that have to follow `--`.
+    last: Vec<String>,
+}
+
+impl CommandLine {
+    /// Adds the words of `text`, whose values come from [`quote`]. An operand must not directly
+    /// follow a switch.
+    pub fn push(&mut self, text: &str) {
+        let mut words = split(text).into_iter();
+        while let Some(word) = words.next() {
+            let begins_with_dash = word.starts_with("'-") || word.starts_with("$'-");
+            match self.words.last_mut() {
+                _ if word == "--" => self.last.extend(words.by_ref().map(str::to_owned)),
+                _ if !begins_with_dash => self.words.push(word.to_owned()),
+                Some(flag) if flag.starts_with("--") && !flag.contains('=') => {
+                    flag.push('=');
+                    flag.push_str(word);
+                }
+                _ => self.last.push(word.to_owned()),
+            }
+        }
+    }
+
+    pub fn has(&self, flag: &str) -> bool {
+        self.position(flag).is_some()
+    }
+
+    /// Moves `flag` and the words after it to the end of the flags, behind `text`.
+    pub fn insert_before(&mut self, flag: &str, text: &str) {
+        let rest = self
+            .words
+            .split_off(self.position(flag).unwrap_or(self.words.len()));
+        self.push(text);
+        self.words.extend(rest);
+    }
+
+    fn position(&self, flag: &str) -> Option<usize> {
+        self.words
+            .iter()
+            .position(|word| word.split('=').next() == Some(flag))
+    }
+
+    pub fn text(&self) -> String {
+        if self.last.is_empty() {
+            self.words.join(" ")
+        } else {
+            format!("{} -- {}", self.words.join(" "), self.last.join(" "))
+        }
+    }
+}
+
+/// Splits at spaces outside quotes, and keeps the quotes. [`quote`] never puts a `'` between two
+/// others.
+fn split(text: &str) -> Vec<&str> {
+    let mut quoted = false;
+    let mut escaped = false;
+    let is_separator = |c: char| {
+        quoted ^= c == '\'' && !escaped;
+        escaped = c == '\\' && !quoted;
+        c == ' ' && !quoted
+    };
+
+    text.split(is_separator)
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn arranged(text: &str) -> String {
+        let mut line = CommandLine::default();
+        line.push(text);
+        line.insert_before("--reason", "--schema s");
+        line.text()
+    }
+
+    #[test]
+    fn a_value_is_never_read_as_a_flag() {
+        let dash = quote("-1");
+        assert_eq!(
+            arranged(&format!("list --tenant {dash}")),
+            "list --tenant='-1' --schema s"
+        );
+        assert_eq!(
+            arranged(&format!("find {dash} --in work")),
+            "find --in work --schema s -- '-1'"
+        );
+        assert_eq!(
+            arranged("find --in work -- -1"),
+            "find --in work --schema s -- -1"
+        );
+
+        let text = quote("it's  --reason -- '-x");
+        assert_eq!(
+            arranged(&format!("find {text} --reason r")),
+            format!("find {text} --schema s --reason r")
+        );
+    }
+
+    #[test]
+    fn typed_flags_stay_flags() {
+        let typed = ["hold", "--yes", "--tenant=-1", "--type=a b"]
+            .map(quote_argument)
+            .join(" ");
+        assert_eq!(
+            arranged(&typed),
+            "hold --yes --tenant='-1' --type='a b' --schema s"
+        );
+    }
+
+    #[test]
+    fn control_characters_are_escaped() {
+        assert_eq!(quote("a\tb\n'\\\u{1b}1"), r"$'a\tb\n\047\\\0331'");
+    }
+}

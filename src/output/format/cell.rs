@@ -1,0 +1,160 @@
+//! Cells: one value of a report, before any format is chosen.
+
+use std::borrow::Borrow;
+use std::time::Duration;
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+use uuid::Uuid;
+
+use super::column::{Column, Field, Fields};
+use crate::base::instant::Instant;
+
+/// Nested rows inside a cell, with their columns.
+#[derive(Clone, Debug)]
+pub struct Rows {
+    pub(super) columns: Vec<Column>,
+    pub(super) rows: Vec<Vec<Cell>>,
+}
+
+impl Rows {
+    /// Works out the cells of nested rows. `fields` are those that were given to
+    /// [`Column::nested`].
+    pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
+        let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
+        Self {
+            columns: fields.columns(),
+            rows: rows.into_iter().map(|row| cells(row.borrow())).collect(),
+        }
+    }
+}
+
+/// A status word with a time. Machine formats print only the word, because they have a separate
+/// time column.
+#[derive(Clone, Copy, Debug)]
+pub struct WordAt {
+    /// In machine formats: `held-until-deploy`.
+    pub word: &'static str,
+    /// In a table: `held until deploy`.
+    pub shown: &'static str,
+    /// Shown after the word in a table. A past time is shown as `now`.
+    pub at: Option<Instant>,
+}
+
+#[derive(Clone, Debug)]
+pub enum Cell {
+    /// Nothing: `null` in JSON, empty in csv, `-` in a table.
+    None,
+    /// Text that may come from anywhere; escaped before it reaches a terminal.
+    Text(String),
+    Int(i64),
+    /// A fraction of 1, shown as a percentage in a table.
+    Share(f64),
+    Flag(bool),
+    /// An id, always shown whole.
+    Id(Uuid),
+    /// A point in time; relative in a table.
+    Time(Instant),
+    /// A duration, such as `4m 30s`.
+    Span(Duration),
+    /// JSON, laid out over several lines where there is room.
+    Json(Value),
+    /// Stored JSON, verbatim.
+    Raw(Box<RawValue>),
+    WordAt(WordAt),
+    /// Several short texts.
+    List(Vec<String>),
+    /// A bar, as a fraction of the full width. Only tables draw it.
+    Bar(f64),
+    Rows(Rows),
+}
+
+impl Cell {
+    pub fn text(text: impl Into<String>) -> Self {
+        Self::Text(text.into())
+    }
+}
+
+impl From<&str> for Cell {
+    fn from(text: &str) -> Self {
+        Self::Text(text.to_owned())
+    }
+}
+
+impl From<String> for Cell {
+    fn from(text: String) -> Self {
+        Self::Text(text)
+    }
+}
+
+impl From<i64> for Cell {
+    fn from(number: i64) -> Self {
+        Self::Int(number)
+    }
+}
+
+impl From<i32> for Cell {
+    fn from(number: i32) -> Self {
+        Self::Int(number.into())
+    }
+}
+
+impl From<bool> for Cell {
+    fn from(flag: bool) -> Self {
+        Self::Flag(flag)
+    }
+}
+
+impl From<Uuid> for Cell {
+    fn from(id: Uuid) -> Self {
+        Self::Id(id)
+    }
+}
+
+impl From<Instant> for Cell {
+    fn from(time: Instant) -> Self {
+        Self::Time(time)
+    }
+}
+
+impl From<Duration> for Cell {
+    fn from(span: Duration) -> Self {
+        Self::Span(span)
+    }
+}
+
+impl From<Value> for Cell {
+    fn from(value: Value) -> Self {
+        Self::Json(value)
+    }
+}
+
+impl From<Box<RawValue>> for Cell {
+    fn from(value: Box<RawValue>) -> Self {
+        Self::Raw(value)
+    }
+}
+
+impl From<WordAt> for Cell {
+    fn from(word: WordAt) -> Self {
+        Self::WordAt(word)
+    }
+}
+
+impl From<Vec<String>> for Cell {
+    fn from(list: Vec<String>) -> Self {
+        Self::List(list)
+    }
+}
+
+impl From<Rows> for Cell {
+    fn from(rows: Rows) -> Self {
+        Self::Rows(rows)
+    }
+}
+
+impl<T: Into<Cell>> From<Option<T>> for Cell {
+    fn from(value: Option<T>) -> Self {
+        value.map_or(Self::None, Into::into)
+    }
+}

@@ -1,0 +1,109 @@
+//! Cells as csv (RFC 4180) and as bare ids.
+
+use std::io::{self, Write};
+
+use super::cell::Cell;
+use super::column::Column;
+use super::json;
+use crate::base::amount::Amount;
+
+pub fn heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
+    line(
+        out,
+        visible.iter().map(|&index| columns[index].key.to_owned()),
+    )
+}
+
+/// Writes one row. `exact` turns off formula escaping.
+pub fn record(
+    out: &mut dyn Write,
+    visible: &[usize],
+    cells: &[Cell],
+    exact: bool,
+) -> io::Result<()> {
+    let field = |cell: &Cell| {
+        if exact {
+            json::plain(cell)
+        } else {
+            harmless(cell)
+        }
+    };
+
+    line(out, visible.iter().map(|&index| field(&cells[index])))
+}
+
+/// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could
+/// otherwise inject one that leaks the sheet.
+fn harmless(cell: &Cell) -> String {
+    let text = json::plain(cell);
+    let begins = text
+        .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
+        .starts_with(['=', '+', '-', '@']);
+
+    // `-infinity` and negative numbers are not formulas.
+    if !begins || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
+        return text;
+    }
+    format!("'{text}")
+}
+
+/// Writes the id on its own line, or nothing if the row has no id.
+pub fn id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
+    match json::plain(cell) {
+        text if text.is_empty() => Ok(()),
+        text => writeln!(out, "{text}"),
+    }
+}
+
+fn line(out: &mut dyn Write, fields: impl Iterator<Item = String>) -> io::Result<()> {
+    let mut writer = csv::WriterBuilder::new()
+        .terminator(csv::Terminator::CRLF)
+        .from_writer(out);
+    writer.write_record(fields).map_err(io::Error::from)?;
+    writer.flush()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::base::instant::Instant;
+
+    fn written(cell: Cell, exact: bool) -> String {
+        let mut out = Vec::new();
+        record(&mut out, &[0], &[cell], exact).unwrap();
+        String::from_utf8(out)
+            .unwrap()
+            .trim_end_matches("\r\n")
+            .to_owned()
+    }
+
+    #[test]
+    fn a_text_that_a_spreadsheet_would_run_stays_text() {
+        for text in ["=1+1", "+cmd", "-2+3", "@SUM(A1)", "\t=1", "\r=1", " =1"] {
+            let plain = |text: &str| text.replace(['"', '\''], "");
+            assert!(
+                written(text.into(), false)
+                    .trim_start_matches('"')
+                    .starts_with('\''),
+                "{text:?}"
+            );
+            assert_eq!(plain(&written(text.into(), true)), text);
+            assert_eq!(plain(&written(json!(text).into(), false)), text);
+        }
+    }
+
+    #[test]
+    fn numbers_times_and_other_texts_are_written_as_they_are() {
+        for (cell, expected) in [
+            (Cell::Int(-5), "-5"),
+            (Cell::text("-12.50"), "-12.50"),
+            (Instant::NegInfinity.into(), "-infinity"),
+            (Cell::text("a=b"), "a=b"),
+            (Cell::None, "\"\""),
+        ] {
+            assert_eq!(written(cell, false), expected);
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! Fits a table to the terminal: which columns stay, how wide they are, and where text wraps.
+
+use std::cmp::Reverse;
+
+use unicode_width::UnicodeWidthStr;
+
+use super::column::Need;
+use crate::invocation::suggest::NAMES;
+
+/// Blanks between two columns.
+pub const GAP: usize = 2;
+/// A sentence truncated to less than this would be useless.
+const SHORTEST: usize = 24;
+/// The minimum width for wrapping.
+const NARROWEST: usize = 36;
+
+/// The space that a column asks for.
+#[derive(Clone, Copy, Debug)]
+pub struct WidthRequest {
+    /// The widest of its cells and its heading.
+    pub width: usize,
+    /// The minimum width. Sentences can be truncated, but single words cannot.
+    pub least: usize,
+    pub need: Need,
+}
+
+/// The minimum width of a text.
+pub fn least(width: usize, is_sentence: bool) -> usize {
+    if is_sentence {
+        width.min(SHORTEST)
+    } else {
+        width
+    }
+}
+
+/// The total width of these columns, including gaps.
+pub fn total(widths: impl Iterator<Item = usize>) -> usize {
+    widths
+        .map(|width| width + GAP)
+        .sum::<usize>()
+        .saturating_sub(GAP)
+}
+
+/// Assigns each column a width, or `None` if it is dropped.
+///
+/// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the
+/// leftmost. If the mandatory columns do not fit, the table overflows the terminal.
+pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
+    let mut order: Vec<usize> = (0..requests.len()).collect();
+    order.sort_by_key(|&at| {
+        (
+            Reverse(requests[at].need),
+            requests[at].least == requests[at].width,
+        )
+    });
+
+    let mut widths = vec![None; requests.len()];
+    let mut room = terminal + GAP;
+    for at in order {
+        let WidthRequest { width, least, need } = requests[at];
+        if least + GAP <= room || need == Need::Always {
+            room = room.saturating_sub(least + GAP);
+            widths[at] = Some(width);
+        }
+    }
+
+    while total(widths.iter().flatten().copied()) > terminal {
+        let long = widths
+            .iter_mut()
+            .zip(requests)
+            .filter(|(width, request)| **width > Some(request.least));
+
+        match long.max_by_key(|(width, _)| **width) {
+            Some((width, _)) => *width = width.map(|width| width - 1),
+            None => break,
+        }
+    }
+
+    widths
+}
+
+/// Wraps text at spaces to at most `width` columns.
+///
+/// Things that people copy are never split: ids, quotations, and a command after a colon.
+pub fn wrap(text: &str, width: usize) -> Vec<String> {
+    if width < NARROWEST || text.width() <= width {
+        return vec![text.to_owned()];
+    }
+
+    let (text, command) = text
+        .match_indices(": ")
+        .map(|(colon, _)| (&text[..=colon], text[colon + 1..].trim_start()))
+        .find(|(_, rest)| {
+            rest.split_once(' ')
+                .is_some_and(|(first, _)| NAMES.contains(&first))
+        })
+        .map_or((text, None), |(label, command)| (label, Some(command)));
+
+    let mut lines: Vec<String> = Vec::new();
+    for word in words(text).into_iter().chain(command.map(str::to_owned)) {
+        match lines
+            .last_mut()
+            .filter(|line| line.width() + 1 + word.width() <= width)
+        {
+            Some(line) => *line = format!("{line} {word}"),
+            None => lines.push(word),
+        }
+    }
+
+    lines
+}
+
+/// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted
+/// value.
+fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for next in text.split(' ') {
+        let continues = |word: &&mut String| match word.trim_start_matches('(').strip_prefix('`') {
+            Some(code) => !code.contains('`'),
+            None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
+        };
+
+        match words.last_mut().filter(continues) {
+            Some(word) => *word = format!("{word} {next}"),
+            None => words.push(next.to_owned()),
+        }
+    }
+    words
+}
+
+/// Strips the namespace and assembly from a .NET type, leaving `OrderPlaced`.
+pub fn short_type(name: &str) -> &str {
+    let full = name.split(',').next().unwrap_or(name).trim();
+    // The argument of a generic type has dots of its own.
+    let end = full.find(['[', '<', '`']).unwrap_or(full.len());
+    let begin = full[..end].rfind(['.', '+']).map_or(0, |dot| dot + 1);
+    if begin < end { &full[begin..end] } else { name }
+}
+
+/// Strips the namespace from a .NET exception, leaving `TimeoutException: no answer`.
+pub fn short_error(text: &str) -> &str {
+    let end = text
+        .find(|c: char| !c.is_alphanumeric() && !"._+".contains(c))
+        .unwrap_or(text.len());
+    let (name, rest) = text.split_at(end);
+    let begin = name.rfind(['.', '+']).map_or(0, |dot| dot + 1);
+    let exception = name[begin..].starts_with(char::is_uppercase) && rest.starts_with([':', ' ']);
+    if exception { &text[begin..] } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(width: usize, least: usize, need: Need) -> WidthRequest {
+        WidthRequest { width, least, need }
+    }
+
+    #[test]
+    fn space_goes_by_priority_then_to_sentences_then_left_to_right() {
+        use Need::{Always, Least, Less, Most};
+
+        let requests = [
+            request(10, 10, Least),
+            request(36, 36, Always),
+            request(12, 12, Least),
+            request(20, 20, Less),
+            request(14, 14, Most),
+        ];
+        assert_eq!(
+            fit(&requests, 100),
+            [Some(10), Some(36), Some(12), Some(20), Some(14)]
+        );
+        assert_eq!(
+            fit(&requests, 90),
+            [Some(10), Some(36), None, Some(20), Some(14)]
+        );
+        assert_eq!(
+            fit(&requests, 70),
+            [Some(10), Some(36), None, None, Some(14)]
+        );
+        assert_eq!(fit(&requests, 30), [None, Some(36), None, None, None]);
+        assert_eq!(
+            fit(&[request(36, 36, Most), request(80, 24, Most)], 40),
+            [None, Some(40)]
+        );
+    }
+
+    #[test]
+    fn sentences_are_shortened_the_widest_first_before_a_column_goes() {
+        let requests = [
+            request(36, 36, Need::Always),
+            request(80, 24, Need::Most),
+            request(30, 24, Need::Least),
+        ];
+        assert_eq!(fit(&requests, 100), [Some(36), Some(30), Some(30)]);
+        assert_eq!(fit(&requests, 88), [Some(36), Some(24), Some(24)]);
+        assert_eq!(fit(&requests, 80), [Some(36), Some(42), None]);
+    }
+
+    #[test]
+    fn a_command_behind_a_colon_has_a_line_of_its_own_where_it_does_not_fit() {
+        let command = "whizbang undo 019e0000 --reason '..'";
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 60),
+            [format!("take back: {command}")]
+        );
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 40),
+            ["take back:", command]
+        );
+
+        let command = command.replace("whizbang", "whizbang-ops");
+        assert_eq!(
+            wrap(&format!("take back: {command}"), 40),
+            ["take back:", &command]
+        );
+        assert_eq!(
+            wrap("more of these rows follow: --after '1~2'", 38),
+            ["more of these rows follow:", "--after '1~2'"]
+        );
+    }
+
+    #[test]
+    fn a_command_stays_on_one_line() {
+        let text = "the rows wait for a person: `whizbang stream blocked 019e0000` says why, and \
+                    Envelope`1 is no command";
+        assert_eq!(
+            wrap(text, 45),
+            [
+                "the rows wait for a person:",
+                "`whizbang stream blocked 019e0000` says why,",
+                "and Envelope`1 is no command"
+            ]
+        );
+    }
+
+    #[test]
+    fn any_quoted_code_is_one_word() {
+        assert_eq!(
+            words("run (`GRANT a TO b`) or `ls`, now"),
+            ["run", "(`GRANT a TO b`)", "or", "`ls`,", "now"]
+        );
+    }
+
+    #[test]
+    fn a_short_error_has_no_namespace() {
+        for (text, short) in [
+            (
+                "Npgsql.PostgresException (0x80004005): 23505",
+                "PostgresException (0x80004005): 23505",
+            ),
+            (
+                "System.TimeoutException: no answer. Again",
+                "TimeoutException: no answer. Again",
+            ),
+            ("broker.example.com: refused", "broker.example.com: refused"),
+            (
+                "MaxAttemptsExceeded: gave up",
+                "MaxAttemptsExceeded: gave up",
+            ),
+            ("no route", "no route"),
+            ("", ""),
+        ] {
+            assert_eq!(short_error(text), short);
+        }
+    }
+
+    #[test]
+    fn a_sentence_breaks_at_blanks_and_keeps_ids_whole() {
+        let id = "019e0000-0001-7000-8000-000000000001";
+        let text = format!("outbox is blocked by {id} which waits to be tried again");
+        let lines = wrap(&text, 45);
+        assert!(lines.iter().all(|line| line.width() <= 45), "{lines:?}");
+        assert_eq!(lines.join(" "), text);
+        assert!(lines.iter().any(|line| line.contains(id)));
+    }
+
+    #[test]
+    fn a_short_type_has_no_namespace_or_assembly() {
+        for (name, short) in [
+            ("Shop.Orders.OrderPlaced, Shop.Orders", "OrderPlaced"),
+            ("Shop.Orders+Placed, Shop", "Placed"),
+            ("Shop.Envelope`1[[Shop.Order, Shop]], Core", "Envelope"),
+            ("perspective_event", "perspective_event"),
+            ("odd.", "odd."),
+        ] {
+            assert_eq!(short_type(name), short);
+        }
+    }
+}

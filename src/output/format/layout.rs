@@ -1,0 +1,136 @@
+//! What the user chose about the output: format, columns, width, clock.
+
+use clap::ValueEnum;
+
+use super::cell::Cell;
+use super::column::{Column, Lookup};
+use super::kind::{Kind, Outline, Shape};
+use crate::base::instant::Instant;
+use crate::error::{Error, Result};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum Format {
+    /// Human-readable table
+    #[default]
+    Table,
+    /// One JSON object with all rows
+    Json,
+    /// One JSON object per line
+    Ndjson,
+    /// Comma-separated values with a header (RFC 4180)
+    Csv,
+    /// Ids only, one per line
+    Ids,
+    /// Markdown, for tickets and job summaries
+    #[value(alias = "md")]
+    Markdown,
+}
+
+/// Everything a writer needs to know besides the rows.
+#[derive(Clone, Debug)]
+pub struct Layout {
+    pub format: Format,
+    /// The columns of `--columns`, in that order. `None` means the default columns.
+    pub columns: Option<Vec<String>>,
+    /// Show wide columns, whole texts and absolute times in tables.
+    pub wide: bool,
+    /// Write csv text verbatim, even if a spreadsheet would run it as a formula.
+    pub exact: bool,
+    /// The width that tables must fit. `None` without a terminal, or with `--wide`.
+    pub width: Option<usize>,
+    /// The number of lines of the terminal, if there is one.
+    pub height: Option<usize>,
+    /// Show absolute times in tables.
+    pub absolute: bool,
+    pub colour: bool,
+    /// Absolute times in local time rather than UTC (tables only).
+    pub local: bool,
+    /// Whether the read covers several services.
+    pub several_services: bool,
+    /// The current time, for relative times such as `5m ago`.
+    pub now: Instant,
+}
+
+impl Layout {
+    /// Whether people read it rather than programs.
+    pub fn is_for_people(&self) -> bool {
+        self.format == Format::Table
+    }
+
+    /// Chooses the columns of a report.
+    ///
+    /// This fails when `--columns` names an unknown one, so a command calls it before it does any
+    /// work.
+    pub fn shown<R>(&self, kind: &Kind<R>) -> Result<Shown> {
+        self.choose(kind.outline())
+    }
+
+    /// Like [`shown`](Self::shown), for a report whose cells are worked out already.
+    pub fn choose(&self, outline: Outline) -> Result<Shown> {
+        let visible = self.visible(&outline)?;
+        let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
+            (Format::Ids, _) => column.key == outline.id || !column.ids_of.is_empty(),
+            (_, Shape::Report(brief)) if brief.by == column.key => true,
+            _ => visible.contains(&index),
+        };
+        let used = outline.columns.iter().enumerate().map(is_used).collect();
+
+        Ok(Shown {
+            outline,
+            visible,
+            used,
+        })
+    }
+
+    fn visible(&self, kind: &Outline) -> Result<Vec<usize>> {
+        let Some(keys) = &self.columns else {
+            let shown = |column: &Column| {
+                (!column.per_service || self.several_services)
+                    && match self.format {
+                        Format::Table | Format::Markdown => !column.wide || self.wide,
+                        _ => !column.drawn,
+                    }
+            };
+
+            return Ok((0..kind.columns.len())
+                .filter(|&index| shown(&kind.columns[index]))
+                .collect());
+        };
+
+        keys.iter()
+            .map(|key| {
+                kind.position(key).ok_or_else(|| {
+                    let known: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
+                    Error::usage(format!("unknown column '{key}' for {}", kind.name))
+                        .hint(format!("choose from: {}", known.join(", ")))
+                })
+            })
+            .collect()
+    }
+}
+
+/// The columns of one report that the user gets to see. They decide what is fetched and which cells
+/// are worked out.
+#[derive(Clone, Debug)]
+pub struct Shown {
+    pub(super) outline: Outline,
+    /// Indexes into the columns, in the order of the output.
+    pub(super) visible: Vec<usize>,
+    /// For each column, whether the output depends on its cells.
+    used: Vec<bool>,
+}
+
+impl Shown {
+    pub fn needs(&self, lookup: Lookup) -> bool {
+        let mut columns = self.outline.columns.iter().zip(&self.used);
+        columns.any(|(column, used)| *used && column.lookup == Some(lookup))
+    }
+
+    /// One cell for each column of `kind`. Cells that nobody sees stay empty.
+    pub(super) fn cells<R>(&self, kind: &Kind<R>, row: &R) -> Vec<Cell> {
+        let fields = kind.columns.iter().zip(&self.used);
+        fields
+            .map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None })
+            .collect()
+    }
+}

@@ -1,0 +1,79 @@
+//! Colours: red needs attention now, yellow soon, and dim needs none. The text always carries the
+//! same information.
+
+use anstyle::{AnsiColor, Style};
+use comfy_table::{Attribute, Color};
+
+use super::cell::Cell;
+use super::column::Column;
+use crate::base::instant::Instant;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tone {
+    /// A person has to act.
+    Act,
+    /// A person may have to act soon, or has to look.
+    Soon,
+    /// In progress or finished, with no action needed.
+    Rest,
+}
+
+impl Tone {
+    /// The tone of a cell; most have none.
+    pub fn of(column: &Column, cell: &Cell) -> Option<Self> {
+        match cell {
+            Cell::None => Some(Self::Rest),
+            Cell::Text(word) => Self::of_word(word),
+            Cell::WordAt(word) => Self::of_word(word.word),
+            Cell::Flag(true) if column.key == "stalled" => Some(Self::Act),
+            // Something that is never due needs an operator to act.
+            Cell::Time(Instant::Infinity) if column.ahead => Some(Self::Act),
+            _ => None,
+        }
+    }
+
+    /// One list for all reports, so that a word has the same colour everywhere.
+    fn of_word(word: &str) -> Option<Self> {
+        match word {
+            "failed"
+            | "critical"
+            | "CRITICAL"
+            | "problem"
+            | "broken"
+            | "violated"
+            | "stuck"
+            | "stalled"
+            | "parked"
+            | "at-most-once"
+            | "interrupted"
+            | "compensation-failed" => Some(Self::Act),
+            "warning" | "WARNING" | "unknown" | "UNKNOWN" | "refused" | "skipped" | "held"
+            | "open" | "awaiting-approval" | "planned" | "compensating" => Some(Self::Soon),
+            "ok" | "OK" | "done" | "settled" | "holds" | "closed" | "resolved" | "recovered"
+            | "recovering" | "succeeded" | "ended" | "running" | "retry-scheduled" | "retrying"
+            | "scheduled" | "waiting" | "blocked" | "live-lease" | "leased" | "coalescing"
+            | "not-applicable" => Some(Self::Rest),
+            _ => None,
+        }
+    }
+
+    pub fn paint(self, text: &str) -> String {
+        let style = match self {
+            Self::Act => AnsiColor::Red.on_default(),
+            Self::Soon => AnsiColor::Yellow.on_default(),
+            Self::Rest => Style::new().dimmed(),
+        };
+        format!("{style}{text}{style:#}")
+    }
+
+    /// Colours a table cell through its style, because escape codes in the text would break the
+    /// table's width calculation.
+    pub fn cell(self, text: String) -> comfy_table::Cell {
+        let cell = comfy_table::Cell::new(text);
+        match self {
+            Self::Act => cell.fg(Color::DarkRed),
+            Self::Soon => cell.fg(Color::DarkYellow),
+            Self::Rest => cell.add_attribute(Attribute::Dim),
+        }
+    }
+}

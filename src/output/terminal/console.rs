@@ -1,0 +1,328 @@
+//! The console, which prints reports on standard output and notes on standard error.
+
+use std::error::Error as _;
+use std::fmt::Display;
+use std::io::{self, Read, Write};
+
+use anstyle::{AnsiColor, Style};
+use indicatif::ProgressBar;
+
+use super::escape::Visible;
+use super::progress::Progress;
+use super::streams::Streams;
+use super::transcript::{Remark, Transcript};
+use crate::base::text::{escape_lines, escape_terminal};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::output::format::{Format, Kind, Layout, Outline, Page, Recorded, Summary, Writer, wrap};
+
+pub struct Console {
+    stdin: Box<dyn Read>,
+    stdout: Visible<Box<dyn Write>>,
+    stderr: Box<dyn Write>,
+    stdin_is_terminal: bool,
+    stdout_is_terminal: bool,
+    stderr_is_terminal: bool,
+    /// The wrap width for notes. Notes sent to a pipe are not wrapped.
+    stderr_columns: Option<usize>,
+    layout: Layout,
+    quiet: bool,
+    colour_notes: bool,
+    /// The progress bar below the notes.
+    progress_bar: ProgressBar,
+    /// If this is set, all output is kept here instead of being printed.
+    transcript: Option<Transcript>,
+    /// The previous remark, if it was a warning. A step that warns for each of its parts says it
+    /// only once.
+    last_warning: Option<String>,
+}
+
+impl Console {
+    /// `quiet` leaves out notes, but not warnings or errors.
+    pub fn new(streams: Streams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
+        Self {
+            stdin: streams.stdin,
+            stdout: Visible::new(streams.stdout, streams.stdout_is_terminal),
+            stderr: streams.stderr,
+            stdin_is_terminal: streams.stdin_is_terminal,
+            stdout_is_terminal: streams.stdout_is_terminal,
+            stderr_is_terminal: streams.stderr_is_terminal,
+            stderr_columns: streams.stderr_columns,
+            layout,
+            quiet,
+            colour_notes,
+            progress_bar: ProgressBar::hidden(),
+            transcript: None,
+            last_warning: None,
+        }
+    }
+
+    /// A console that prints nothing and asks nothing. It keeps a transcript instead.
+    pub fn recording(layout: Layout, input: Vec<u8>) -> Self {
+        let streams = Streams {
+            stdin: Box::new(io::Cursor::new(input)),
+            stdout: Box::new(io::sink()),
+            stderr: Box::new(io::sink()),
+            stdin_is_terminal: false,
+            stdout_is_terminal: false,
+            stdout_columns: None,
+            stdout_rows: None,
+            stderr_is_terminal: false,
+            stderr_columns: None,
+        };
+
+        Self {
+            transcript: Some(Transcript::default()),
+            ..Self::new(streams, layout, false, false)
+        }
+    }
+
+    /// Returns what has been recorded so far, and starts over.
+    pub fn take_transcript(&mut self) -> Transcript {
+        self.transcript
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
+    }
+
+    pub fn into_transcript(self) -> Transcript {
+        self.transcript.unwrap_or_default()
+    }
+
+    pub fn layout(&self) -> &Layout {
+        &self.layout
+    }
+
+    /// Lets a command update the layout, for example with the server's clock.
+    pub fn layout_mut(&mut self) -> &mut Layout {
+        &mut self.layout
+    }
+
+    /// Whether a person can be asked: standard input and standard error are terminals, and the
+    /// format is a table.
+    pub fn interactive(&self) -> bool {
+        self.stdin_is_terminal
+            && self.stderr_is_terminal
+            && self.layout.format == crate::output::format::Format::Table
+    }
+
+    /// Whether both standard input and standard output are terminals.
+    pub fn on_terminal(&self) -> bool {
+        self.stdin_is_terminal && self.stdout_is_terminal
+    }
+
+    /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a
+    /// terminal.
+    pub fn progress(&mut self, what: &str, total: Option<u64>) -> Progress {
+        let progress = Progress::new(what, total, self.stderr_is_terminal && !self.quiet);
+        self.progress_bar = progress.bar();
+        progress
+    }
+
+    /// Begins a report on standard output.
+    pub fn report<R>(&mut self, kind: &Kind<R>) -> Result<Writer<'_>> {
+        self.writer(kind.outline())
+    }
+
+    fn writer(&mut self, outline: Outline) -> Result<Writer<'_>> {
+        let shown = self.layout.choose(outline)?;
+        let layout = self.layout.clone();
+        let out: &mut dyn Write = if layout.is_for_people() {
+            self.stdout.styled()
+        } else {
+            &mut self.stdout
+        };
+        let writer = Writer::new(out, shown, layout);
+
+        Ok(match &mut self.transcript {
+            Some(transcript) => writer.recording(&mut transcript.report),
+            None => writer,
+        })
+    }
+
+    pub fn emit_recorded(&mut self, report: Recorded) -> Result<()> {
+        let writer = self.writer(report.outline.clone())?;
+        report.write(writer).map_err(output_failure)
+    }
+
+    /// Says how to get the next page, if there is one. A recorded page has no cursor until it is
+    /// merged.
+    pub fn offer_next(&mut self, page: &Page) {
+        let (Some(cursor), None) = (&page.next, &self.transcript) else {
+            return;
+        };
+
+        // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
+        if self.layout.format == Format::Ids {
+            self.warn(&format!(
+                "the list of ids is incomplete because --limit is {}; raise it, or continue with \
+                 --after '{cursor}'",
+                page.limit
+            ));
+        } else {
+            self.note(&format!("next page: --after '{cursor}'"));
+        }
+    }
+
+    /// Says that `--limit` left out `count` groups of a report that has no pages.
+    pub fn mention_more_groups(&mut self, count: impl Display) {
+        let remark = if self.layout.format == Format::Ids {
+            Remark::Warning
+        } else {
+            Remark::Note
+        };
+
+        self.remark(
+            remark,
+            &format!("more groups not shown: {count}; raise --limit to see them"),
+        );
+    }
+
+    /// Prints a whole report from memory.
+    pub fn emit<R>(
+        &mut self,
+        kind: &Kind<R>,
+        rows: &[R],
+        page: Option<&Page>,
+        summary: &Summary,
+    ) -> Result<()> {
+        let mut writer = self.report(kind)?;
+        for row in rows {
+            writer.row(kind, row).map_err(output_failure)?;
+        }
+        writer.finish(page, summary).map_err(output_failure)
+    }
+
+    /// Prints text other than a report, such as SQL or completions, on standard output.
+    pub fn print(&mut self, text: &str) -> Result<()> {
+        if self.transcript.is_some() {
+            return self.print_styled(&escape_lines(text));
+        }
+        let out = &mut self.stdout;
+        out.write_all(text.as_bytes())
+            .and_then(|()| out.flush())
+            .map_err(output_failure)
+    }
+
+    /// Prints styled text without escaping it. Use this only for whizbang's own text.
+    pub fn print_styled(&mut self, text: &str) -> Result<()> {
+        if let Some(transcript) = &mut self.transcript {
+            transcript.text.push_str(text);
+        }
+        self.stdout.write_styled(text).map_err(output_failure)
+    }
+
+    /// A note on standard error; left out with `--quiet`.
+    pub fn note(&mut self, text: &str) {
+        self.remark(Remark::Note, text);
+    }
+
+    /// A note that says what to run next.
+    pub fn suggest(&mut self, text: &str) {
+        self.remark(Remark::Suggestion, text);
+    }
+
+    pub fn warn(&mut self, text: &str) {
+        self.remark(Remark::Warning, text);
+    }
+
+    pub fn remark(&mut self, remark: Remark, text: &str) {
+        let warning = (remark == Remark::Warning).then(|| text.to_owned());
+        if std::mem::replace(&mut self.last_warning, warning).is_some_and(|last| last == text) {
+            return;
+        }
+
+        if let Some(transcript) = &mut self.transcript {
+            transcript.remarks.push((remark, text.to_owned()));
+        } else if remark == Remark::Warning {
+            self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
+        } else if !self.quiet && remark == Remark::Suggestion {
+            // A command that doesn't fit beside its label is indented below it.
+            let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
+            for (index, line) in lines.iter().enumerate() {
+                self.write_line(&format!(
+                    "{}{}",
+                    if index == 0 { "" } else { "  " },
+                    escape_terminal(line)
+                ));
+            }
+        } else if !self.quiet {
+            self.line(Style::new(), "", text);
+        }
+    }
+
+    /// Warns that the configuration file is being ignored, if there is a `fault`.
+    pub fn warn_of_configuration(&mut self, fault: Option<&str>) {
+        if let Some(fault) = fault {
+            self.warn(&format!(
+                "{fault}; ignoring the file because no profile is needed"
+            ));
+        }
+    }
+
+    /// An error with its causes and hints.
+    pub fn error(&mut self, error: &Error) {
+        self.line(
+            AnsiColor::Red.on_default().bold(),
+            "error: ",
+            &error.with_causes(),
+        );
+
+        let report = (error.status() == ExitStatus::Bug).then(|| {
+            format!(
+                "report this bug, and include the command line and the output of {}",
+                command!("doctor")
+            )
+        });
+
+        for hint in error.hints().iter().chain(&report) {
+            self.line(AnsiColor::Cyan.on_default(), "  hint: ", hint);
+        }
+    }
+
+    /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging
+    /// indent.
+    fn line(&mut self, style: Style, label: &str, text: &str) {
+        let text = escape_terminal(text);
+        let words = text.trim_start();
+        let indent = label.len() + text.len() - words.len();
+        let room = self
+            .stderr_columns
+            .map_or(usize::MAX, |columns| columns.saturating_sub(indent));
+        let lines = wrap(words, room).join(&format!("\n{:indent$}", ""));
+        let begin = " ".repeat(text.len() - words.len());
+        let style = if self.colour_notes && !label.is_empty() {
+            style
+        } else {
+            Style::new()
+        };
+
+        self.write_line(&format!("{style}{label}{style:#}{begin}{lines}"));
+    }
+
+    fn write_line(&mut self, line: &str) {
+        // There is nowhere to report a failure to write to standard error.
+        let _ = self
+            .progress_bar
+            .suspend(|| writeln!(self.stderr, "{line}"));
+    }
+
+    /// Standard input as a stream, because it may not fit in memory.
+    pub fn stdin(&mut self) -> &mut dyn Read {
+        &mut self.stdin
+    }
+}
+
+/// Wraps a failed write to standard output. See also [`is_closed_pipe`].
+pub fn output_failure(error: io::Error) -> Error {
+    Error::new(ExitStatus::Output, "could not write the output").because(error)
+}
+
+/// Whether the error is a closed pipe, which is not reported.
+pub fn is_closed_pipe(error: &Error) -> bool {
+    error.status() == ExitStatus::Output
+        && error
+            .source()
+            .and_then(|source| source.downcast_ref::<io::Error>())
+            .is_some_and(|source| source.kind() == io::ErrorKind::BrokenPipe)
+}

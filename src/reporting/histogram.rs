@@ -1,0 +1,203 @@
+//! What all histograms share: one row per group, with its count, share, bar, oldest and newest.
+
+use clap::Args;
+use serde_json::json;
+
+use crate::base::text::counted;
+use crate::domain::filter::MessageFilter;
+use crate::domain::histogram::{Group, Histogram};
+use crate::error::{ExitStatus, Result};
+use crate::flags::at_least::at_least;
+use crate::invocation::suggest::{Command, quote};
+use crate::output::format::{Cell, Column, Field, InService, Kind, Shape, Summary};
+use crate::reporting::next_steps;
+use crate::session::context::Context;
+
+#[derive(Args, Clone, Copy, Debug)]
+#[command(next_help_heading = "Page")]
+pub struct GroupFlags {
+    /// Maximum number of groups
+    #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
+    pub limit: u32,
+}
+
+/// One row of a histogram.
+pub struct Bar {
+    group: Group,
+    /// The rows counted in the group's service.
+    total: i64,
+    /// The count of the largest group shown.
+    greatest: i64,
+}
+
+/// The report of a histogram. `doc` says what one row is.
+pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>> {
+    Kind {
+        name,
+        version: 1,
+        doc,
+        columns: COLUMNS,
+        id: "group",
+        shape: Shape::List,
+        summary: SUMMARY,
+    }
+}
+
+const COLUMNS: &[Field<InService<Bar>>] = &[
+    InService::SERVICE,
+    Column::new(
+        "group",
+        "the group's value, as text; null for rows without one",
+    )
+    .shows(|bar| bar.group.key.clone().into()),
+    Column::new("count", "rows in the group")
+        .right()
+        .shows(|bar| bar.group.count.into()),
+    Column::new(
+        "share",
+        "fraction of the service's counted rows, from 0 to 1",
+    )
+    .right()
+    .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
+    Column::new("bar", "the count relative to the largest group")
+        .drawn()
+        .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.greatest))),
+    Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
+    Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
+    Column::new(
+        "example",
+        "when grouping by signature, the first error's type and message with IDs and numbers \
+         removed",
+    )
+    .shows(|bar| bar.group.example.clone().into()),
+    Column::new(
+        "needs_you",
+        "number of dead letters awaiting an operator's decision because the service won't recover \
+         them automatically",
+    )
+    .right()
+    .shows(|bar| bar.group.needs_decision.into()),
+];
+
+const SUMMARY: &[(&str, &str)] = &[
+    ("by", "the field that rows are grouped by"),
+    (
+        "groups",
+        "total number of groups, including those not shown",
+    ),
+    ("total", "total number of rows in all groups"),
+];
+
+/// Prints one histogram per schema.
+///
+/// `list` is the command that lists the rows of a group, and the flag that takes the group's key,
+/// if there is one.
+pub fn print(
+    context: &mut Context<'_>,
+    kind: &Kind<InService<Bar>>,
+    by: &str,
+    filter: &MessageFilter,
+    histograms: Vec<(String, Histogram)>,
+    list: (String, Option<&str>),
+) -> Result<ExitStatus> {
+    let total: i64 = histograms
+        .iter()
+        .map(|(_, histogram)| histogram.total)
+        .sum();
+    let groups: i64 = histograms
+        .iter()
+        .map(|(_, histogram)| histogram.group_count)
+        .sum();
+    let summary = Summary::from_iter([
+        ("by".to_owned(), json!(by)),
+        ("groups".to_owned(), json!(groups)),
+        ("total".to_owned(), json!(total)),
+    ]);
+    let without_key = histograms
+        .iter()
+        .flat_map(|(_, histogram)| &histogram.groups)
+        .find(|group| group.key.is_none());
+    let without_tenant = without_key
+        .filter(|_| by == "tenant")
+        .map(|group| group.count);
+    let shown = || {
+        histograms
+            .iter()
+            .flat_map(|(_, histogram)| &histogram.groups)
+    };
+    let greatest = shown().map(|group| group.count).max().unwrap_or(0);
+
+    let first = histograms.iter().find_map(|(service, histogram)| {
+        let key = histogram
+            .groups
+            .iter()
+            .find_map(|group| group.key.clone())?;
+        Some((service.clone(), key))
+    });
+
+    let (shown_groups, shown_rows) = shown().fold((0, 0), |(groups, rows), group| {
+        (groups + 1, rows + group.count)
+    });
+    let rows: Vec<_> = histograms
+        .into_iter()
+        .flat_map(|(service, histogram)| {
+            let total = histogram.total;
+            histogram.groups.into_iter().map(move |group| {
+                InService::new(
+                    &service,
+                    Bar {
+                        group,
+                        total,
+                        greatest,
+                    },
+                )
+            })
+        })
+        .collect();
+    let status = context.emit(kind, &rows, &summary)?;
+
+    if shown_groups < groups {
+        context.console.mention_more_groups(format!(
+            "{} (rows: {})",
+            groups - shown_groups,
+            total - shown_rows
+        ));
+    }
+
+    if let Some(count) = without_tenant {
+        context.console.note(&format!(
+            "`-` stands for {} with an unknown tenant",
+            counted(count, "message", "messages")
+        ));
+    }
+
+    if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
+        context.console.note(note);
+    }
+
+    filter
+        .local_times()
+        .iter()
+        .for_each(|note| context.console.note(note));
+
+    if let ((list, Some(flag)), Some((service, key))) = (list, first) {
+        // `--where` takes its path and value as a single argument.
+        let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
+            Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
+            None => format!("{flag} {}", quote(&key)),
+        };
+        let command = Command::new(format!("{list} {condition}")).of(service.as_str());
+        next_steps::print(context.console, &[("list one group", command)]);
+    }
+
+    Ok(status)
+}
+
+/// A share between 0 and 1. Counts stay far below 2^53, where a float starts to lose precision.
+pub fn ratio(part: i64, whole: i64) -> f64 {
+    if whole == 0 {
+        0.0
+    } else {
+        part as f64 / whole as f64
+    }
+}

@@ -1,0 +1,10 @@
+//! What the commands that read have in common: paging, histograms, payloads and suggested commands.
+
+pub mod histogram;
+pub mod listing;
+pub mod next_steps;
+pub mod other_ids;
+pub mod partial_reads;
+pub mod payload;
+pub mod verdicts;
+pub mod view_log;

@@ -1,0 +1,50 @@
+//! Explains ids of a kind that the command does not take.
+
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
+use crate::error::Result;
+use crate::session::context::Context;
+use crate::store::service::messages::other_ids;
+
+/// For each id, a sentence that says what it is and which command takes it. Unknown ids are left
+/// out.
+pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let found = context
+        .store
+        .read_each(async |tx| {
+            Ok((
+                tx.capabilities().service.clone(),
+                other_ids::find(tx, ids).await?,
+            ))
+        })
+        .await?;
+
+    let mut sentences = BTreeMap::new();
+    for (service, others) in found {
+        for (id, other) in others {
+            sentences
+                .entry(id)
+                .or_insert_with(|| other.sentence(id, &service));
+        }
+    }
+
+    Ok(sentences)
+}
+
+/// Like [`sentences`] for one id, but an unknown id gets a sentence too.
+pub async fn instead(context: &mut Context<'_>, id: Uuid) -> Result<String> {
+    Ok(sentences(context, &[id])
+        .await?
+        .remove(&id)
+        .unwrap_or_else(|| nothing_known(id)))
+}
+
+pub fn nothing_known(id: Uuid) -> String {
+    format!("{id} was not found in an indexed search of messages, dead letters, events and streams")
+}

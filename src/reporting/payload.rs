@@ -1,0 +1,102 @@
+//! Shows message bodies on request, either redacted by key name or exactly as stored.
+
+use clap::Args;
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::view_log::LookFlags;
+use crate::domain::redact::Redactor;
+use crate::error::Result;
+use crate::output::format::Cell;
+use crate::session::context::Context;
+use crate::settings::Settings;
+
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Body")]
+pub struct PayloadFlags {
+    /// Show the message body with sensitive values redacted
+    #[arg(long)]
+    pub payload: bool,
+    /// Show the message body as stored, including secrets
+    #[arg(long, conflicts_with = "payload")]
+    pub raw: bool,
+    /// The reason, for the audit log.
+    #[command(flatten)]
+    pub look: LookFlags,
+}
+
+/// How bodies are shown.
+#[derive(Clone)]
+pub struct Payload {
+    raw: bool,
+    redactor: Redactor,
+}
+
+impl PayloadFlags {
+    /// How to show bodies. `None` if they were not asked for, and so are not fetched.
+    pub fn wanted(&self, context: &Context<'_>) -> Result<Option<Payload>> {
+        (self.payload || self.raw)
+            .then(|| Payload::new(context, self.raw))
+            .transpose()
+    }
+}
+
+/// A redactor for the built-in keys and those that the configuration adds.
+///
+/// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
+pub fn redactor(settings: &Settings) -> Result<Redactor> {
+    settings.redact_keys.known("which keys to redact")?;
+    Ok(settings.redactor())
+}
+
+impl Payload {
+    pub fn new(context: &Context<'_>, raw: bool) -> Result<Self> {
+        let redactor = if raw {
+            Redactor::default()
+        } else {
+            redactor(&context.settings)?
+        };
+        Ok(Self { raw, redactor })
+    }
+
+    /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration
+    /// cannot be read, they are still shown, redacted by the built-in keys.
+    pub fn for_record(settings: &Settings, raw: bool) -> Self {
+        Self {
+            raw,
+            redactor: settings.redactor(),
+        }
+    }
+
+    /// A copy of the document, redacted unless `--raw` was given.
+    pub fn shown(&self, document: &Value) -> Value {
+        let mut shown = document.clone();
+        if !self.raw {
+            self.redactor.redact(&mut shown);
+        }
+        shown
+    }
+
+    /// Stored JSON as a cell.
+    pub fn cell(&self, stored: Option<String>) -> Cell {
+        let Some(text) = stored else {
+            return Cell::None;
+        };
+        if self.raw {
+            return RawValue::from_string(text.clone()).map_or(Cell::Text(text), Cell::Raw);
+        }
+
+        match serde_json::from_str::<Value>(&text) {
+            Ok(mut value) => {
+                self.redactor.redact(&mut value);
+                Cell::Json(value)
+            }
+            // The JSON is nested too deeply for the parser. Keys cannot be told from values, so
+            // nothing is shown.
+            Err(_) => Cell::text(
+                "[redacted: nested too deeply to check for sensitive values; use `--raw` to show \
+                 it]",
+            ),
+        }
+    }
+}

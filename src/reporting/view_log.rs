@@ -1,0 +1,154 @@
+//! Records who saw the contents of messages. Any code that outputs a body reports it here first.
+//!
+//! If a view cannot be recorded, the command warns and shows the contents anyway.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use clap::Args;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::base::text::escape_terminal;
+use crate::domain::change::Action;
+use crate::error::{ExitStatus, Result};
+use crate::flags::reason::ActionReason;
+use crate::session::context::Context;
+use crate::settings::Settings;
+use crate::store::Request;
+
+// These flags have their own argument ids, which keep them apart from the `--reason` that a change
+// requires.
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "Body")]
+pub struct LookFlags {
+    /// Reason for viewing, for the audit log. Views are logged in production and as listed by
+    /// `whizbang policy show` [env: WHIZBANG_REASON]
+    #[arg(long = "reason", id = "look_reason", value_name = "TEXT")]
+    pub reason: Option<String>,
+    /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
+    #[arg(long = "ticket", id = "look_ticket", value_name = "TEXT")]
+    pub ticket: Option<String>,
+}
+
+impl LookFlags {
+    /// The reason and the ticket as they are recorded.
+    pub fn why(&self, settings: &Settings) -> ActionReason {
+        let ticket = self
+            .ticket
+            .as_ref()
+            .or(settings.ticket.as_ref().map(|known| &known.value));
+        let reason = self
+            .reason
+            .as_ref()
+            .or(settings.reason.as_ref().map(|known| &known.value));
+
+        ActionReason {
+            reason: reason
+                .and_then(|text| line(text))
+                .unwrap_or_else(|| "not given".to_owned()),
+            ticket: ticket.and_then(|text| line(text)),
+        }
+    }
+}
+
+/// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted
+/// command.
+fn line(text: &str) -> Option<String> {
+    let text = text.trim();
+    (!text.chars().all(|letter| letter == '.')).then(|| escape_terminal(text).into_owned())
+}
+
+/// The messages whose bodies are about to be shown, by service.
+#[derive(Debug, Default)]
+pub struct ViewedMessages(BTreeMap<String, (u64, BTreeSet<Uuid>)>);
+
+impl ViewedMessages {
+    /// Adds a message under every id that somebody might later use to ask who saw it.
+    pub fn add(&mut self, service: &str, ids: impl IntoIterator<Item = Uuid>) {
+        let (messages, known) = self.0.entry(service.to_owned()).or_default();
+        *messages += 1;
+        known.extend(ids);
+    }
+
+    /// Records one view for each service.
+    pub async fn record(self, context: &mut Context<'_>, why: &ActionReason) {
+        for (service, (messages, ids)) in self.0 {
+            record(context, why, &service, json!({"ids": ids}), Some(messages)).await;
+        }
+    }
+}
+
+/// Records a view if the policy requires it, and warns if that fails.
+///
+/// `selection` is what was asked for, as `ids` or `filter`. `messages` is their number, if known.
+pub async fn record(
+    context: &mut Context<'_>,
+    why: &ActionReason,
+    service: &str,
+    mut selection: Value,
+    messages: Option<u64>,
+) {
+    selection["messages"] = json!(messages);
+    let recorded = match request(context, why, selection) {
+        Ok(request) => context.store.record_look(service, &request, messages).await,
+        Err(error) => Err(error),
+    };
+    let Err(error) = recorded else { return };
+
+    // Without the `whizbang_operator` schema the default policy applies, which records views only
+    // in production.
+    if error.status() == ExitStatus::Schema && !context.settings.is_production() {
+        return;
+    }
+
+    let hint = error
+        .hints()
+        .first()
+        .map(|hint| format!("; {hint}"))
+        .unwrap_or_default();
+
+    context.console.warn(&format!(
+        "this view was not recorded in the audit log: {}{hint}",
+        error.with_causes()
+    ));
+}
+
+fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<Request> {
+    Ok(Request {
+        operation_id: Uuid::now_v7(),
+        action: Action::Look,
+        actor: context.actor()?,
+        reason: why.reason.clone(),
+        ticket: why.ticket.clone(),
+        selection,
+        parameters: json!({}),
+        argv: context.argv.clone(),
+        named: Vec::new(),
+    })
+}
+
+/// Says how many messages a recorded view covered.
+pub fn count(selection: &Value) -> String {
+    match selection["messages"].as_u64() {
+        Some(messages) => format!("{messages} seen"),
+        None => "seen".to_owned(),
+    }
+}
+
+/// Says which messages a recorded view covered.
+pub fn describe_selection(selection: &Value) -> String {
+    match selection["ids"].as_array() {
+        Some(ids) => {
+            let ids: Vec<&str> = ids.iter().filter_map(Value::as_str).collect();
+            format!("{}: {}", count(selection), ids.join(", "))
+        }
+        None if selection["filter"] == json!({}) => {
+            format!("{}: every dead letter", count(selection))
+        }
+        None => format!(
+            "{}: every dead letter that matches {}",
+            count(selection),
+            selection["filter"]
+        ),
+    }
+}

@@ -1,0 +1,111 @@
+//! Records problems with sagas as findings, so that operators see them in one list with those of
+//! the invariants.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::domain::invariant::{
+    Invariant, Query, RepairPolicy, Severity, Verdict, Violation, merged,
+};
+use crate::domain::saga::Definition;
+use crate::domain::saga::repair::State;
+use crate::error::{ExitStatus, Result};
+use crate::session::context::Context;
+use crate::store::operator::findings::{InvariantCheck, unsettled};
+use crate::store::operator::repairs;
+
+/// Records violations of one of the saga's own invariants, and returns those that nobody has
+/// settled.
+///
+/// If this role may not record findings, it returns all of them.
+pub async fn keep(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    service: &str,
+    what: &str,
+    repair: RepairPolicy,
+    violations: Vec<Violation>,
+) -> Result<Vec<Violation>> {
+    let invariant = Invariant {
+        name: definition.own_invariant(what),
+        query: Query::Configured(String::new()),
+        severity: Severity::Critical,
+        repair,
+        saga: Some(definition.name.clone()),
+        timeout: None::<Duration>,
+    };
+
+    let Some(at) = context.store.server_now() else {
+        return Ok(violations);
+    };
+
+    let violations = match merged(violations.clone()) {
+        Ok(merged) => merged,
+        Err(why) => {
+            context
+                .console
+                .warn(&format!("findings were not recorded: {why}"));
+            return Ok(violations);
+        }
+    };
+
+    let verdict = if violations.is_empty() {
+        Verdict::Holds
+    } else {
+        Verdict::Violated
+    };
+    let checked = InvariantCheck {
+        invariant: &invariant,
+        verdict,
+        violations: &violations,
+        complete: true,
+        at,
+        error: None,
+    };
+
+    match context.store.record_check(service, &checked).await {
+        Ok(recorded) => Ok(unsettled(violations, &recorded)),
+        Err(error) if error.status() == ExitStatus::Forbidden => {
+            context.console.warn(&format!(
+                "findings were not recorded: {}",
+                error.with_causes()
+            ));
+            Ok(violations)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Records failed compensations as findings.
+pub async fn failed_compensations(
+    context: &mut Context<'_>,
+    definition: &Definition,
+    service: &str,
+) -> Result<()> {
+    let open = context
+        .store
+        .read(async |tx| repairs::of_sagas(tx, &definition.name, None).await)
+        .await?;
+    let failed = open
+        .into_iter()
+        .filter(|repair| repair.state == State::CompensationFailed);
+    let violations = failed.map(|failed| Violation {
+        key: failed.saga_id.clone(),
+        saga_id: Some(failed.saga_id),
+        details: json!({
+            "for": failed.invariant, "undone": failed.undone, "remains": failed.remains, "why": failed.why,
+        }),
+    });
+
+    keep(
+        context,
+        definition,
+        service,
+        "compensation-failed",
+        RepairPolicy::Human,
+        violations.collect(),
+    )
+    .await
+    .map(drop)
+}

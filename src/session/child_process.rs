@@ -1,0 +1,108 @@
+//! What runbooks and the triage screen need to run whizbang as a child process.
+
+use std::ffi::OsString;
+use std::time::{Duration, Instant};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use tokio::process::Child;
+
+use crate::base::duration;
+use crate::session::context::Context;
+use crate::settings::PARENT_SERVER;
+
+/// How long a child gets to cancel its statement after a timeout or a request to stop.
+pub const GRACE: Duration = Duration::from_secs(15);
+const POLL: Duration = Duration::from_millis(20);
+
+/// The whole environment for a child with the same connection and actor. An empty value in `more`
+/// unsets a variable.
+///
+/// The settings go into variables, so that no password appears in the arguments of a process.
+pub fn environment<'v>(
+    context: &Context<'_>,
+    more: impl IntoIterator<Item = (&'v str, Option<String>)>,
+) -> Vec<(OsString, OsString)> {
+    let flags = &context.globals.connection;
+    let inherited = [
+        // A profile given by flag must not conflict with an inherited URL, and vice versa.
+        (
+            "WHIZBANG_DATABASE_URL",
+            flags
+                .database_url
+                .clone()
+                .or(flags.profile.as_ref().map(|_| String::new())),
+        ),
+        (
+            "WHIZBANG_PROFILE",
+            flags
+                .profile
+                .clone()
+                .or(flags.database_url.as_ref().map(|_| String::new())),
+        ),
+        ("WHIZBANG_SCHEMA", flags.schemas.first().cloned()),
+        (
+            "WHIZBANG_PARTIAL_VIEW",
+            flags.partial_view.then(|| "1".to_owned()),
+        ),
+        (
+            "WHIZBANG_STATEMENT_TIMEOUT",
+            flags.statement_timeout.map(duration::argument),
+        ),
+        (
+            "WHIZBANG_LOCK_TIMEOUT",
+            flags.lock_timeout.map(duration::argument),
+        ),
+        (
+            "WHIZBANG_CONNECT_TIMEOUT",
+            flags.connect_timeout.map(duration::argument),
+        ),
+        // The parent's timeout covers its whole run, not each child.
+        ("WHIZBANG_TIMEOUT", Some(String::new())),
+        ("WHIZBANG_ACTOR", flags.actor.clone()),
+        // The parent's locks and data are valid only on its own server.
+        (PARENT_SERVER, Some(context.store.target().place())),
+    ];
+
+    let set = inherited
+        .into_iter()
+        .chain(more)
+        .filter_map(|(name, value)| Some((name, value?)));
+    let env = set.fold(context.env.clone(), |env, (name, value)| {
+        env.with(name, value)
+    });
+    let variables = env
+        .variables()
+        .iter()
+        .filter(|(_, value)| !value.is_empty());
+
+    variables
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
+}
+
+/// Stops the child when dropped, which happens when this process is interrupted or times out.
+pub struct ChildGuard(pub Child);
+
+impl Drop for ChildGuard {
+    fn drop(&mut self) {
+        let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else {
+            return;
+        };
+        if !matches!(self.0.try_wait(), Ok(None)) {
+            return;
+        }
+
+        // SIGTERM lets the child roll back. It may have exited in the meantime.
+        let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
+        let begun = Instant::now();
+        while begun.elapsed() < GRACE {
+            if !matches!(self.0.try_wait(), Ok(None)) {
+                return;
+            }
+            std::thread::sleep(POLL);
+        }
+
+        let _ = self.0.start_kill();
+    }
+}

@@ -1,0 +1,237 @@
+//! The context of a database command: console, settings, store, clock and actor.
+
+use std::cell::OnceCell;
+
+use crate::base::instant::Instant;
+use crate::domain::change::Actor;
+use crate::domain::invariant::{BuiltIn, Invariant};
+use crate::domain::request::{CommandParts, Confirmed};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::global::Globals;
+use crate::invocation::suggest::{Command, command};
+use crate::output::format::{Kind, Summary};
+use crate::output::terminal::{Console, Transcript};
+use crate::settings::{Env, PARENT_OPERATION, Settings};
+use crate::store::Store;
+use uuid::Uuid;
+
+pub struct Context<'a> {
+    pub console: &'a mut Console,
+    pub settings: Settings,
+    pub store: Store,
+    pub globals: Globals,
+    pub env: Env,
+    /// The command line after redaction, for the audit log.
+    pub argv: Vec<String>,
+    /// Whether the clock is given (WHIZBANG_NOW) rather than taken from the server.
+    pub clock_is_given: bool,
+    /// The answer to the prompt for a reason, which a command asks only once.
+    pub typed_reason: OnceCell<String>,
+    pub route: Route,
+}
+
+/// How a change reaches the database.
+#[derive(Default)]
+pub enum Route {
+    #[default]
+    Direct,
+    /// This role can't write, so it asks a runner to execute this command.
+    ToRunner(CommandParts),
+    /// This is a runner, which executes a request.
+    OnRunner(Box<Requested>),
+}
+
+pub struct Requested {
+    /// The id of the request, and of its operation.
+    pub id: Uuid,
+    pub confirmed: Option<Confirmed>,
+    /// Whether this continues an earlier attempt that was interrupted.
+    pub is_takeover: bool,
+    /// What the engine printed. The rest of a command also runs on the requester's side.
+    pub transcript: Transcript,
+}
+
+impl Context<'_> {
+    /// Makes a context that prints to another console. It takes this one's connection with it.
+    pub fn hand_over<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
+        let unconnected = self.store.another();
+        Context {
+            console,
+            settings: self.settings.clone(),
+            store: std::mem::replace(&mut self.store, unconnected),
+            globals: self.globals.clone(),
+            env: self.env.clone(),
+            argv: self.argv.clone(),
+            clock_is_given: self.clock_is_given,
+            typed_reason: OnceCell::new(),
+            route: Route::Direct,
+        }
+    }
+
+    pub fn is_requester(&self) -> bool {
+        matches!(self.route, Route::ToRunner(_))
+    }
+
+    /// On a runner, what the requester saw at the prompt.
+    pub fn confirmed(&self) -> Option<&Confirmed> {
+        match &self.route {
+            Route::OnRunner(requested) => requested.confirmed.as_ref(),
+            Route::Direct | Route::ToRunner(_) => None,
+        }
+    }
+
+    pub fn is_takeover(&self) -> bool {
+        matches!(&self.route, Route::OnRunner(requested) if requested.is_takeover)
+    }
+
+    /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
+    pub fn adopt_server_clock(&mut self) {
+        if let (false, Some(now)) = (self.clock_is_given, self.store.server_now()) {
+            self.console.layout_mut().now = now;
+        }
+    }
+
+    /// The name of the profile, if this database is asked as one of a fleet.
+    pub fn fleet_member(&self) -> Option<&str> {
+        let flags = &self.globals.connection;
+        flags.fleet.as_ref().and(flags.profile.as_deref())
+    }
+
+    /// Goes before the service in a cursor, so that one cursor orders the rows of a whole fleet.
+    pub fn cursor_prefix(&self) -> String {
+        self.fleet_member()
+            .map(|profile| format!("{profile}:"))
+            .unwrap_or_default()
+    }
+
+    /// The time that reports are relative to.
+    pub fn now(&self) -> Instant {
+        self.console.layout().now
+    }
+
+    /// Prints a report whose rows are all in memory, and gives the exit code of a command that only
+    /// reads.
+    pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
+        self.adopt_server_clock();
+        let count = rows.len() as u64;
+        self.console.emit(
+            kind,
+            rows,
+            None,
+            &with_left_out(summary.clone(), &self.store),
+        )?;
+
+        Ok(self.status_of_list(count))
+    }
+
+    /// Suggests a command to run next. Machine formats omit this.
+    pub fn next_step(&mut self, what: &str, command: &Command) {
+        if self.console.layout().is_for_people() {
+            self.console.suggest(&format!("{what}: {}", command.line()));
+        }
+    }
+
+    /// 0, or 4 when nothing matched and `--fail-if-empty` was given.
+    pub fn status_of_list(&self, count: u64) -> ExitStatus {
+        if count == 0 && self.globals.output.fail_if_empty {
+            ExitStatus::Empty
+        } else {
+            ExitStatus::Ok
+        }
+    }
+
+    /// All invariants of the current profile.
+    ///
+    /// Fails with configuration (78) if the file was skipped, because its invariants are then
+    /// unknown.
+    pub fn invariants(&self) -> Result<Vec<Invariant>> {
+        let configured = self
+            .settings
+            .invariants
+            .known("which invariants are defined")?
+            .value
+            .iter()
+            .cloned();
+
+        Ok(configured
+            .chain(BuiltIn::ALL.into_iter().map(Invariant::from))
+            .collect())
+    }
+
+    /// Identifies the operator for the audit record.
+    pub fn actor(&self) -> Result<Actor> {
+        let os_user = self.env.os_user().unwrap_or("unknown").to_owned();
+        let host = nix::unistd::gethostname()
+            .ok()
+            .and_then(|name| name.into_string().ok())
+            .unwrap_or_default();
+        let name = match &self.settings.actor {
+            Some(actor)
+                if crate::base::text::contains_control(&actor.value)
+                    || actor.value.trim().is_empty() =>
+            {
+                return Err(
+                    Error::usage("the actor is empty or contains control characters")
+                        .hint("use a single line of plain text"),
+                );
+            }
+            Some(actor) => actor.value.trim().to_owned(),
+            None => format!("{os_user}@{host}"),
+        };
+
+        let within = match self.env.var(PARENT_OPERATION).map(str::parse) {
+            None => None,
+            Some(Ok(id)) => Some(id),
+            Some(Err(_)) => {
+                return Err(Error::config(format!(
+                    "{PARENT_OPERATION} is not a valid operation id"
+                )));
+            }
+        };
+
+        Ok(Actor {
+            name,
+            os_user,
+            host,
+            within,
+            environment: self.settings.environment_name(),
+        })
+    }
+
+    /// Warns if the result may be incomplete because of a standby, unknown schema objects or
+    /// missing grants. `doctor` has the details.
+    pub fn warn_of_schema(&mut self) {
+        let doctor = command!("doctor");
+        if self.store.is_on_standby() {
+            self.console.warn(
+                "this server is a standby: results may lag, and instances that seem gone may be \
+                 alive",
+            );
+        }
+
+        if !self.store.unknown().is_empty() {
+            self.console.warn(&format!(
+                "the schema has objects that this version doesn't recognize; see {doctor}"
+            ));
+        }
+
+        if !self.store.denied().is_empty() {
+            self.console.warn(&format!(
+                "some checks were skipped because this role lacks grants; see {doctor}"
+            ));
+        }
+    }
+}
+
+/// Adds to a summary which parts of very large tables were not read, and whether rows may be
+/// hidden.
+pub fn with_left_out(mut summary: Summary, store: &Store) -> Summary {
+    let left_out = store.left_out();
+    if !left_out.is_empty() {
+        summary.insert("left_out".to_owned(), left_out.into());
+    }
+    if store.has_partial_view() {
+        summary.insert("partial_view".to_owned(), true.into());
+    }
+    summary
+}

@@ -1,0 +1,350 @@
+//! Asks the databases of several profiles at the same time.
+//!
+//! Each database gets its own thread and [`Context`], so a command runs as usual, except that its
+//! console only keeps a transcript. A database that fails is named at the end, and does not affect
+//! the answers of the others.
+
+mod change;
+mod read;
+
+use std::thread;
+
+use serde_json::{Value, json};
+
+pub use self::change::KIND as COMMANDS;
+use crate::base::instant::Instant;
+use crate::error::{Error, ExitStatus, Result};
+use crate::output::format::{Kind, Layout, Recorded, Summary};
+use crate::output::terminal::{Console, Remark, Transcript};
+use crate::session::context::{Context, with_left_out};
+use crate::session::launch::Launch;
+use crate::settings::fleet_profiles;
+
+/// The field that every report of a fleet has in its summary.
+pub const SUMMARY: (&str, &str) = (
+    "fleet",
+    "one object per profile: profile, answered, exit_code, error and its own summary",
+);
+
+/// As much stack as the main thread usually has, because the same commands run here.
+pub const STACK: usize = 8 << 20;
+
+pub struct Fleet<'a> {
+    pub console: &'a mut Console,
+    launch: Launch,
+    members: Vec<Member>,
+    /// The layout that the commands in the threads see.
+    layout: Layout,
+    /// The standard input that each of those commands reads.
+    input: Vec<u8>,
+}
+
+struct Member {
+    profile: String,
+    failure: Option<Error>,
+    status: ExitStatus,
+    summary: Option<Summary>,
+    transcript: Transcript,
+}
+
+pub struct Answer<T> {
+    pub profile: String,
+    pub value: T,
+}
+
+impl<'a> Fleet<'a> {
+    pub fn new(name: &str, launch: Launch, console: &'a mut Console) -> Result<Self> {
+        let flags = &launch.globals.connection;
+        if flags.profile.is_some() || flags.database_url.is_some() {
+            return Err(
+                Error::usage("--fleet can't be used with --profile or --database-url")
+                    .hint("use only one of them"),
+            );
+        }
+
+        let member = |profile| Member {
+            profile,
+            failure: None,
+            status: ExitStatus::Ok,
+            summary: None,
+            transcript: Transcript::default(),
+        };
+
+        let members = fleet_profiles(name, &launch.env)?
+            .into_iter()
+            .map(member)
+            .collect();
+
+        if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
+            console.warn(&format!(
+                "WHIZBANG_SCHEMA is set, so every profile uses schema {schema}"
+            ));
+        }
+
+        let mut layout = console.layout().clone();
+        if let Some(columns) = &mut layout.columns {
+            columns.retain(|key| key != Recorded::PROFILE.key);
+        }
+
+        Ok(Self {
+            console,
+            launch,
+            members,
+            layout,
+            input: Vec::new(),
+        })
+    }
+
+    /// Asks every database that has not failed yet, and returns the answers in the order of the
+    /// configuration.
+    pub fn ask<T: Send>(
+        &mut self,
+        question: impl AsyncFn(&mut Context<'_>) -> Result<T> + Sync,
+    ) -> Vec<Answer<T>> {
+        let Self {
+            console,
+            launch,
+            members,
+            layout,
+            input,
+        } = self;
+
+        let members: Vec<&mut Member> = members
+            .iter_mut()
+            .filter(|member| member.failure.is_none())
+            .collect();
+
+        let ask_one = |profile: String| {
+            let mut launch = launch.clone();
+            launch.globals.connection.profile = Some(profile);
+            launch.globals.connection.printed().adopt();
+
+            let mut console = Console::recording(layout.clone(), input.clone());
+            let result = launch.run(&mut console, async |context| {
+                let value = question(context).await?;
+                context.warn_of_schema();
+                context.adopt_server_clock();
+                Ok((
+                    value,
+                    context.now(),
+                    with_left_out(Summary::new(), &context.store),
+                ))
+            });
+
+            (result, console.into_transcript())
+        };
+
+        let mut answers = Vec::new();
+        let mut latest = None::<Instant>;
+        thread::scope(|scope| {
+            let start = |member: &&mut Member| {
+                let profile = member.profile.clone();
+                thread::Builder::new()
+                    .stack_size(STACK)
+                    .spawn_scoped(scope, || ask_one(profile))
+            };
+            let threads: Vec<_> = members.iter().map(start).collect();
+
+            for (member, thread) in members.into_iter().zip(threads) {
+                let lost = || {
+                    (
+                        Err(Error::bug("its thread ended without a result")),
+                        Transcript::default(),
+                    )
+                };
+
+                let (result, mut transcript) = thread
+                    .ok()
+                    .and_then(|thread| thread.join().ok())
+                    .unwrap_or_else(lost);
+                transcript
+                    .remarks
+                    .splice(..0, member.transcript.remarks.drain(..));
+
+                match result {
+                    Ok((value, now, summary)) => {
+                        member.summary = Some(summary);
+                        member.transcript = transcript;
+                        latest = latest.max(Some(now));
+                        answers.push(Answer {
+                            profile: member.profile.clone(),
+                            value,
+                        });
+                    }
+                    Err(error) => (member.status, member.failure) = (error.status(), Some(error)),
+                }
+            }
+        });
+
+        // Use the latest of the servers' clocks, so that no past time appears to be in the future.
+        console.layout_mut().now = latest.unwrap_or(layout.now);
+        answers
+    }
+
+    pub fn name(&self) -> &str {
+        self.launch
+            .globals
+            .connection
+            .fleet
+            .as_deref()
+            .unwrap_or_default()
+    }
+
+    /// The profiles that did not answer, each with its error.
+    pub fn failures(&self) -> impl Iterator<Item = (&str, &Error)> {
+        self.members
+            .iter()
+            .filter_map(|member| Some((member.profile.as_str(), member.failure.as_ref()?)))
+    }
+
+    /// Refuses a command that works on one database only.
+    pub fn needs_profile(&self, command: &str) -> Error {
+        let profiles: Vec<&str> = self
+            .members
+            .iter()
+            .map(|member| member.profile.as_str())
+            .collect();
+
+        Error::usage(format!("`{command}` doesn't support --fleet")).hint(format!(
+            "use `--profile` instead of `--fleet`, with one of: {}",
+            profiles.join(", ")
+        ))
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.failures().next().is_none()
+    }
+
+    fn nobody_answered(&self) -> bool {
+        self.failures().count() == self.members.len()
+    }
+
+    /// The exit code for a report of this many rows.
+    pub fn status_of_list(&self, count: usize) -> ExitStatus {
+        if count == 0 && self.launch.globals.output.fail_if_empty {
+            ExitStatus::Empty
+        } else {
+            ExitStatus::Ok
+        }
+    }
+
+    /// Prints a report about the whole fleet.
+    pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: Summary) -> Result<()> {
+        self.emit_recorded(Recorded::of(kind, rows), summary)
+    }
+
+    pub fn emit_recorded(&mut self, mut report: Recorded, summary: Summary) -> Result<()> {
+        // If no database answered, "Nothing found" would be misleading.
+        if self.nobody_answered() && self.console.layout().is_for_people() {
+            return Ok(());
+        }
+
+        report.summary = summary;
+        report.summary.insert(
+            SUMMARY.0.to_owned(),
+            self.members.iter().map(Member::to_json).collect(),
+        );
+        self.console.emit_recorded(report)
+    }
+
+    /// Prints the notes and warnings of the databases. A text that several of them have is printed
+    /// once.
+    pub fn pass_on_remarks(&mut self) {
+        let remarks = self.members.iter_mut().flat_map(
+            |Member {
+                 profile,
+                 transcript,
+                 ..
+             }| {
+                transcript
+                    .remarks
+                    .drain(..)
+                    .map(|remark| (profile.as_str(), remark))
+            },
+        );
+
+        for (profiles, (remark, text)) in
+            grouped(remarks.filter(|(_, (remark, _))| *remark != Remark::Suggestion))
+        {
+            let each = if profiles.len() > 1 { "each of " } else { "" };
+            self.console
+                .remark(remark, &format!("{each}{}: {text}", profiles.join(", ")));
+        }
+    }
+
+    /// Names the databases that did not answer, at the very end so that the user sees it. Returns
+    /// the exit code of the run.
+    pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
+        self.pass_on_remarks();
+        let failures = self.failures().map(|(profile, error)| {
+            (
+                profile,
+                (error.status(), error.with_causes(), error.hints()),
+            )
+        });
+
+        let errors: Vec<Error> = grouped(failures)
+            .into_iter()
+            .map(|(profiles, (status, text, hints))| {
+                hints.iter().fold(
+                    Error::new(status, format!("{}: {text}", profiles.join(", "))),
+                    Error::hint,
+                )
+            })
+            .collect();
+        errors.iter().for_each(|error| self.console.error(error));
+
+        let Some(first) = errors.first() else {
+            return status;
+        };
+
+        if errors
+            .iter()
+            .any(|error| error.status() == ExitStatus::Interrupted)
+        {
+            return ExitStatus::Interrupted;
+        }
+
+        if self.nobody_answered() {
+            return first.status();
+        }
+
+        let missing: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
+        let warning = format!(
+            "results are incomplete: {} did not respond",
+            missing.join(", ")
+        );
+        self.console.warn(&warning);
+        ExitStatus::Partial
+    }
+}
+
+impl Member {
+    fn to_json(&self) -> Value {
+        json!({
+            "profile": self.profile,
+            "answered": self.failure.is_none(),
+            "exit_code": self.status as u8,
+            "error": self.failure.as_ref().map(Error::with_causes),
+            "summary": self.summary,
+        })
+    }
+}
+
+/// Each distinct value with the profiles that have it, in the order of first appearance.
+fn grouped<'p, T: PartialEq>(values: impl Iterator<Item = (&'p str, T)>) -> Vec<(Vec<&'p str>, T)> {
+    let mut groups: Vec<(Vec<&str>, T)> = Vec::new();
+    for (profile, value) in values {
+        match groups.iter_mut().find(|(_, known)| *known == value) {
+            Some((profiles, _)) if profiles.contains(&profile) => {}
+            Some((profiles, _)) => profiles.push(profile),
+            None => groups.push((vec![profile], value)),
+        }
+    }
+    groups
+}
+
+/// The heading above the output of one database.
+fn heading(profile: &str) -> String {
+    format!("[{}]\n", crate::base::text::escape_terminal(profile))
+}

@@ -1,0 +1,96 @@
+//! Runs a command that only reads on every database, and prints their reports as one.
+
+use super::{Fleet, heading};
+use crate::error::{ExitStatus, Result};
+use crate::output::format::{Outline, Recorded, Summary};
+use crate::output::terminal::{Remark, Transcript};
+use crate::session::context::Context;
+
+impl Fleet<'_> {
+    /// `usual` is the kind of report to print if no database gives one.
+    pub fn look(
+        &mut self,
+        usual: Outline,
+        command: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
+    ) -> Result<ExitStatus> {
+        let answers = self.ask(command);
+        let status = combined(
+            &answers
+                .iter()
+                .map(|answer| answer.value)
+                .collect::<Vec<_>>(),
+        );
+
+        let mut parts = Vec::new();
+        let mut texts = Vec::new();
+        for (member, answer) in self
+            .members
+            .iter_mut()
+            .filter(|member| member.failure.is_none())
+            .zip(answers)
+        {
+            member.status = answer.value;
+
+            // If one service knows the id, drop the complaints of the services that do not.
+            if member.status == ExitStatus::Conflict && status != ExitStatus::Conflict {
+                member.transcript = Transcript::default();
+            }
+            if !member.transcript.text.is_empty() {
+                texts.push(heading(&member.profile) + &member.transcript.text);
+            }
+
+            if let Some(report) = member.transcript.report.take() {
+                member.summary = Some(report.summary.clone());
+                parts.push((answer.profile, report));
+            }
+        }
+
+        let outline = parts
+            .first()
+            .map_or(usual, |(_, report)| report.outline.clone());
+        let report = Recorded::merge(outline, parts);
+
+        // Suggestions are about the first row, so only those of its database apply.
+        let first = self
+            .members
+            .iter()
+            .filter(|member| Some(member.profile.as_str()) == report.first_profile());
+        let remarks = first.flat_map(|member| member.transcript.remarks.clone());
+        let suggestions: Vec<_> = remarks
+            .filter(|(remark, _)| *remark == Remark::Suggestion)
+            .collect();
+        let page = report.page.clone().unwrap_or_default();
+
+        if report.is_empty() && !texts.is_empty() {
+            self.console.print_styled(&texts.join("\n"))?;
+        } else {
+            self.emit_recorded(report, Summary::new())?;
+        }
+
+        self.pass_on_remarks();
+        self.console.offer_next(&page);
+        suggestions
+            .iter()
+            .for_each(|(_, text)| self.console.suggest(text));
+
+        Ok(status)
+    }
+}
+
+/// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it
+/// is true of all.
+fn combined(statuses: &[ExitStatus]) -> ExitStatus {
+    let rank = |status: &ExitStatus| match status {
+        ExitStatus::Conflict => 4,
+        ExitStatus::Empty => 3,
+        ExitStatus::Ok => 2,
+        ExitStatus::Found => 1,
+        _ => 0,
+    };
+
+    statuses
+        .iter()
+        .copied()
+        .min_by_key(rank)
+        .unwrap_or(ExitStatus::Ok)
+}

@@ -1,0 +1,106 @@
+//! Stops a command on a signal or at its timeout, and says what became of its change.
+
+use std::task::Poll;
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::signals;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::{Backend, Phase, Progress, Unfinished};
+
+/// How long to wait for an in-flight COMMIT after Ctrl-C or `--timeout`.
+const COMMIT_GRACE: Duration = Duration::from_secs(10);
+
+/// An interrupted command, and the backends that had open transactions.
+pub(super) struct Interruption {
+    pub error: Error,
+    pub backends: Vec<Backend>,
+}
+
+/// Runs the command until it finishes, is interrupted or times out.
+///
+/// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown.
+/// The remaining chunks of a bulk operation are not.
+pub(super) async fn interruptible<T>(
+    command: impl Future<Output = Result<T>>,
+    timeout: Option<Duration>,
+    progress: &Progress,
+) -> Result<Result<T>, Interruption> {
+    tokio::pin!(command);
+    let limit = async {
+        match timeout {
+            Some(timeout) => tokio::time::sleep(timeout).await,
+            None => std::future::pending().await,
+        }
+    };
+
+    let error = tokio::select! {
+        // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed
+        // on standard input.
+        biased;
+        done = &mut command => return Ok(done),
+        () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
+        () = limit => Error::new(ExitStatus::Timeout, "the command timed out")
+            .hint("raise `--timeout` or narrow the query"),
+    };
+
+    let operation = progress.operation();
+    if progress.phase() == Phase::Committing {
+        // This is polled each time the command makes progress.
+        let between_chunks =
+            std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
+                (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
+                _ => Poll::Pending,
+            });
+
+        tokio::select! {
+            biased;
+            done = &mut command => return Ok(done),
+            () = between_chunks => (),
+            () = tokio::time::sleep(COMMIT_GRACE) => (),
+        }
+    }
+
+    let error = match (progress.unfinished(), progress.phase(), operation) {
+        (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
+        (Some(Unfinished::Request(id)), ..) => error
+            .hint(format!(
+                "the request stays with the runner; check on it with {}",
+                command!("operation show {id}")
+            ))
+            .hint(format!(
+                "or stop it with {}",
+                command!("operation cancel {id}")
+            )),
+        (Some(Unfinished::Repair), ..) => error.hint(
+            "run the same command again; it checks the repair's progress and won't repeat any work",
+        ),
+        (_, Phase::Committing, Some(operation)) => error.hint(format!(
+            "the change may or may not have been committed; run {} to check",
+            command!("audit show {operation}")
+        )),
+        (.., Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
+        _ => error,
+    };
+
+    Err(Interruption {
+        error,
+        backends: progress.backends(),
+    })
+}
+
+/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last
+/// committed one.
+fn resumable(error: Error, operation: Uuid) -> Error {
+    error
+        .hint(format!(
+            "committed work is kept; resume with {}",
+            command!("operation resume {operation}")
+        ))
+        .hint(format!(
+            "or cancel the rest with {}",
+            command!("operation cancel {operation}")
+        ))
+}

@@ -1,0 +1,170 @@
+//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the timeouts and
+//! disconnects.
+
+mod interruption;
+mod signals;
+
+use std::cell::OnceCell;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use self::interruption::{Interruption, interruptible};
+use crate::base::instant::Instant;
+use crate::base::time_input::parse_time;
+use crate::domain::redact::command_line::redact_argv;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::global::Globals;
+use crate::output::terminal::Console;
+use crate::session::context::{Context, Route};
+use crate::settings::{Env, Settings, resolve};
+use crate::store::{Limits, Store, cancel};
+
+/// How whizbang was started.
+#[derive(Clone)]
+pub struct Launch {
+    pub globals: Globals,
+    pub env: Env,
+    pub argv: Vec<String>,
+    pub clock: Clock,
+    /// `check -t`: a limit that counts from startup and includes disconnecting.
+    pub hard_limit: Option<Duration>,
+}
+
+impl Launch {
+    pub fn run<T>(
+        self,
+        console: &mut Console,
+        work: impl AsyncFnOnce(&mut Context<'_>) -> Result<T>,
+    ) -> Result<T> {
+        let settings = resolve(&self.globals.connection, &self.env)?;
+        console.warn_of_configuration(settings.left_out.as_deref());
+        tracing::debug!("connect to {}", settings.target);
+        settings
+            .target
+            .notes
+            .iter()
+            .for_each(|note| tracing::debug!("{note}"));
+
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .map_err(|error| {
+                Error::new(ExitStatus::Failed, "could not start the runtime").because(error)
+            })?;
+
+        let mut store = Store::new(
+            settings.target.clone(),
+            limits(&settings),
+            settings.schemas.value.clone(),
+        );
+
+        if settings.partial_view.value {
+            store.accept_partial_view();
+            console.warn("results are partial: row-level security may hide rows from this role");
+        }
+
+        let limits = store.limits();
+        let progress = store.progress();
+        let (work_limit, disconnect_limit) = self.time_limits(&settings);
+        let argv = redact_argv(&self.argv, &settings.redactor());
+        let mut context = Context {
+            console,
+            settings,
+            store,
+            globals: self.globals,
+            env: self.env,
+            argv,
+            clock_is_given: self.clock.given,
+            typed_reason: OnceCell::new(),
+            route: Route::Direct,
+        };
+
+        let result = runtime.block_on(async {
+            let work = async {
+                match work(&mut context).await {
+                    Err(error) => Err(context.store.blame_invalid_text(error).await),
+                    done => done,
+                }
+            };
+            let result = interruptible(Box::pin(work), work_limit, &progress).await;
+
+            let disconnect = async {
+                match &result {
+                    Err(Interruption { backends, .. }) if !backends.is_empty() => {
+                        cancel(&progress, limits.connect, backends).await
+                    }
+                    _ => context.store.close().await,
+                }
+            };
+
+            // The outcome is known, so do not wait long. An unresponsive server will notice the
+            // disconnect itself.
+            let _ = tokio::time::timeout(disconnect_limit, disconnect).await;
+            result.unwrap_or_else(|stopped| Err(stopped.error))
+        });
+
+        // A pending DNS lookup must not delay the exit.
+        runtime.shutdown_background();
+        result
+    }
+
+    /// The limit for the work, if any, and the limit for disconnecting.
+    fn time_limits(&self, settings: &Settings) -> (Option<Duration>, Duration) {
+        let mut work = settings.timeout.as_ref().map(|timeout| timeout.value);
+        let mut disconnect = settings.connect_timeout.value;
+        if self.globals.connection.fleet.is_some() {
+            // A server that hangs must not hold back the answers of the others.
+            work.get_or_insert(disconnect.saturating_add(settings.statement_timeout.value));
+            disconnect = disconnect.min(Duration::from_secs(1));
+        }
+
+        if let Some(limit) = self.hard_limit {
+            disconnect = limit / 10;
+            let left = (limit - disconnect).saturating_sub(self.clock.began.elapsed());
+            work = Some(work.map_or(left, |work| work.min(left)));
+        }
+        (work, disconnect)
+    }
+}
+
+fn limits(settings: &Settings) -> Limits {
+    Limits {
+        connect: settings.connect_timeout.value,
+        statement: settings.statement_timeout.value,
+        lock: settings.lock_timeout.value,
+    }
+}
+
+/// The time at which the command began.
+#[derive(Clone, Copy)]
+pub struct Clock {
+    pub now: Instant,
+    /// The start time on the monotonic clock.
+    began: std::time::Instant,
+    /// Whether `WHIZBANG_NOW` fixed the time, for reproducible output.
+    given: bool,
+}
+
+impl Clock {
+    pub fn of(env: &Env) -> Result<Self> {
+        let since_epoch = SystemTime::now()
+            .duration_since(UNIX_EPOCH)
+            .unwrap_or_default();
+        let now =
+            Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
+        let began = std::time::Instant::now();
+        match env.var("WHIZBANG_NOW") {
+            None => Ok(Self {
+                now,
+                began,
+                given: false,
+            }),
+            Some(text) => parse_time(text, now)
+                .map(|now| Self {
+                    now,
+                    began,
+                    given: true,
+                })
+                .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}"))),
+        }
+    }
+}

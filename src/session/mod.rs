@@ -1,0 +1,7 @@
+//! What a command runs in: its context, its timeouts and signals, and the databases of a fleet.
+
+pub mod child_process;
+pub mod context;
+pub mod fleet;
+pub mod launch;
+pub mod single_run;

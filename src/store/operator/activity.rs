@@ -1,0 +1,75 @@
+//! Our operations on a service, as the live view and the metrics show them.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    COUNTS = [include_str!("activity/counts.sql")];
+
+    // The operations on a service that wait for an approval, are planned or under way, latest
+    // first. $1 service  $2 limit
+    OPEN = ["
+        SELECT o.operation_id, o.action, o.state, o.actor, o.started_at, o.matched, o.done, o.skipped, o.failed, o.pending
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $1 AND o.state IN ('awaiting-approval', 'planned', 'running') AND o.settled_at IS NULL
+        ORDER BY o.started_at DESC, o.operation_id DESC
+        LIMIT $2"];
+}
+
+/// Operations with the same action and state, and the totals of their items.
+#[derive(Clone, Debug, FromRow)]
+pub struct OperationCount {
+    pub action: String,
+    /// `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
+    pub state: String,
+    pub operations: i64,
+    pub done: i64,
+    pub skipped: i64,
+    pub failed: i64,
+}
+
+/// Counts the operations on the service. Returns `None` if the audit log is not readable.
+pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+    let service = tx.capabilities().service.clone();
+    let count = statement(COUNTS).bind(service);
+    tx.rows("count the operations", count).await.map(Some)
+}
+
+/// An operation that is planned or under way.
+#[derive(Clone, Debug, FromRow)]
+pub struct OpenOperation {
+    pub operation_id: Uuid,
+    pub action: String,
+    /// `planned` or `running`.
+    pub state: String,
+    pub actor: String,
+    pub started_at: Instant,
+    /// The number of items. The following fields break it down.
+    pub matched: i64,
+    pub done: i64,
+    pub skipped: i64,
+    pub failed: i64,
+    pub pending: i64,
+}
+
+/// Lists planned and running operations, latest first. Returns `None` if the audit log is not
+/// readable.
+pub async fn open_operations(
+    tx: &mut ReadTx<'_>,
+    limit: i64,
+) -> Result<Option<Vec<OpenOperation>>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+    let service = tx.capabilities().service.clone();
+    let list = statement(OPEN).bind(service).bind(limit);
+    tx.rows("read the operations", list).await.map(Some)
+}

@@ -1,0 +1,278 @@
+//! Dual control: operations that wait for approval.
+//!
+//! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing
+//! this program does not bypass the policy.
+
+use serde_json::{Value, json};
+use sqlx::FromRow;
+use sqlx::types::Json;
+
+use super::bulk::{self, Attribution, Plan};
+use super::operations;
+use crate::domain::change::{Action, Outcome, Tally};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::operator::bulk::STOP;
+use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    // Lists the approval rules.
+    RULES = ["
+        SELECT p.action, p.environment, p.over_items
+        FROM whizbang_operator.policy AS p
+        ORDER BY p.action = 'any', p.action, p.environment"];
+
+    // Whether the policy requires approval for one item.
+    // $1 action  $2 what the profile calls the environment
+    NEEDED = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
+
+    // Adds or replaces an approval rule.
+    // $1 action  $2 environment  $3 how many items one person may do alone
+    SET_RULE = ["
+        INSERT INTO whizbang_operator.policy AS p (action, environment, over_items) VALUES ($1, $2, $3)
+        ON CONFLICT (action, environment) DO UPDATE SET over_items = excluded.over_items"];
+
+    // Removes an approval rule.
+    // $1 action  $2 environment
+    DROP_RULE = ["
+        DELETE FROM whizbang_operator.policy AS p WHERE p.action = $1 AND p.environment = $2"];
+
+    // Lets an operation proceed without its required approval. Our schema marks it permanently.
+    // $1 operation
+    BREAK_GLASS = ["
+        UPDATE whizbang_operator.operations AS o SET
+            glass_broken_at = clock_timestamp(),
+            state = CASE o.state WHEN 'awaiting-approval' THEN 'planned' ELSE o.state END
+        WHERE o.operation_id = $1 AND o.glass_broken_at IS NULL"];
+
+    // Records the items of an operation that is not about messages.
+    // $1 operation  $2 names
+    PROPOSE = ["
+        INSERT INTO whizbang_operator.items (operation_id, ordinal, named)
+        SELECT $1, item.place - 1, item.named
+        FROM unnest($2::text[]) WITH ORDINALITY AS item (named, place)"];
+
+    // Consumes an operation's approval.
+    // $1 operation
+    USE = ["SELECT whizbang_operator.use_approval($1)"];
+
+    // Approves or rejects a plan.
+    // $1 operation  $2 digest of the plan that was looked at  $3 approved or rejected  $4 who
+    // decides and why
+    DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
+}
+
+/// Describes operations that need approval. Only the policy's owner may change rules.
+#[derive(Clone, Debug, FromRow, PartialEq, Eq)]
+pub struct Rule {
+    /// `any` matches every action on messages.
+    pub action: String,
+    /// The environment as named in the operator's profile, or `any`.
+    pub environment: String,
+    /// The rule applies above this number of items.
+    pub over_items: i64,
+}
+
+pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<Rule>> {
+    tx.capabilities().require_approvals()?;
+    tx.rows("read the policy", statement(RULES)).await
+}
+
+#[derive(FromRow)]
+struct ApprovalNeeded {
+    needed: bool,
+}
+
+/// Whether this action needs approval even for a single item. Ask this before an effect that cannot
+/// be rolled back, because our schema checks only once it knows the number of items.
+pub async fn needed(
+    tx: &mut ReadTx<'_>,
+    action: Action,
+    environment: Option<&str>,
+) -> Result<bool> {
+    tx.capabilities().require_approvals()?;
+    let ask = statement(NEEDED)
+        .bind(action.name())
+        .bind(environment.map(str::to_owned));
+    let answer: ApprovalNeeded = tx.row("read the policy", ask).await?;
+    Ok(answer.needed)
+}
+
+/// Adds a rule, replacing any for the same action and environment.
+pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
+    let set = statement(SET_RULE)
+        .bind(rule.action.clone())
+        .bind(rule.environment.clone())
+        .bind(rule.over_items);
+    tx.execute("set the rule", set).await.map(drop)
+}
+
+pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
+    let take = statement(DROP_RULE)
+        .bind(action.to_owned())
+        .bind(environment.to_owned());
+    tx.execute("remove the rule", take).await.map(drop)
+}
+
+/// An approver's decision on a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Decision {
+    /// The plan may run within a day.
+    Approved,
+    /// The operation ends.
+    Rejected,
+}
+
+impl Decision {
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// Lets the transaction's operation proceed without its required approval, and marks it
+/// permanently.
+pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
+    let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
+    tx.execute("continue without approval", break_glass)
+        .await
+        .map(drop)
+}
+
+impl Store {
+    /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are
+    /// `request.named`, and its parameters hold everything needed to run it.
+    pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
+        let propose = async |tx: &mut AuditedTx<'_>| {
+            operations::start(tx, request).await?;
+            let name = statement(PROPOSE)
+                .bind(request.operation_id)
+                .bind(request.named.clone());
+            tx.execute("record what needs approval", name).await?;
+
+            let plan = bulk::keep(tx).await?;
+            operations::append_audit(tx).await?;
+            Ok(plan)
+        };
+
+        Ok(self.transact(request, Mode::Apply, propose).await?)
+    }
+
+    /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per
+    /// name, in order.
+    ///
+    /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has
+    /// ended. A failure changes nothing.
+    pub async fn perform(
+        &mut self,
+        request: &Request,
+        by: &Attribution,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
+    ) -> Result<Tally> {
+        let perform = async |tx: &mut AuditedTx<'_>| {
+            bulk::lock_operation(tx).await?;
+            let outcomes = work(tx).await?;
+            if outcomes.len() != request.named.len() {
+                return Err(Error::bug("a proposed operation lost an item"));
+            }
+            let ordinals: Vec<i32> = (0..).take(outcomes.len()).collect();
+            bulk::settle(tx, by, &ordinals, &outcomes).await
+        };
+
+        Ok(self.transact(request, Mode::Apply, perform).await?)
+    }
+
+    /// Consumes a proposed operation's approval for an effect outside this database.
+    ///
+    /// `work` records that the effect is starting, and it may start once this returns.
+    /// [`perform`](Self::perform) then records the result, even if the approval has expired by
+    /// then. Fails with declined (5) without a valid, unused approval, and with conflict (6) if the
+    /// operation has ended.
+    pub async fn use_approval<T>(
+        &mut self,
+        request: &Request,
+        by: &Attribution,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
+    ) -> Result<T> {
+        let begin = async |tx: &mut AuditedTx<'_>| {
+            let use_it = statement(USE).bind(tx.operation_id());
+            tx.execute("use the approval", use_it).await?;
+            let begun = work(tx).await?;
+            bulk::append_audit(tx, &with(by, "begun", json!(true))).await?;
+            Ok(begun)
+        };
+
+        Ok(self.transact(request, Mode::Apply, begin).await?)
+    }
+
+    /// Lets a planned operation proceed without approval, and records who decided that and why.
+    /// Fails with conflict (6) if it has ended.
+    pub async fn break_glass(&mut self, request: &Request, by: &Attribution) -> Result<()> {
+        let break_it = async |tx: &mut AuditedTx<'_>| {
+            bulk::lock_operation(tx).await?;
+            break_glass(tx).await?;
+            bulk::append_audit(tx, &with(by, "glass_broken", json!(true))).await
+        };
+        Ok(self.transact(request, Mode::Apply, break_it).await?)
+    }
+
+    /// Approves or rejects the plan with this digest, as the session's role. An approved plan can
+    /// still be rejected, once its running chunks finish.
+    ///
+    /// Fails with forbidden (9) for the role that planned it, and with conflict (6) if nothing
+    /// awaits approval or the digest differs.
+    pub async fn decide(
+        &mut self,
+        request: &Request,
+        by: &Attribution,
+        digest: &str,
+        decision: Decision,
+    ) -> Result<()> {
+        let decide = async |tx: &mut AuditedTx<'_>| {
+            tx.learn_xid().await?;
+            if decision == Decision::Rejected {
+                let stop = statement(STOP).bind(tx.operation_id());
+                tx.execute("wait for chunks in progress", stop).await?;
+            }
+
+            let decide = statement(DECIDE)
+                .bind(tx.operation_id())
+                .bind(digest.to_owned())
+                .bind(decision.name())
+                .bind(Json(by.record.clone()));
+            let decided = tx.execute("record the approval decision", decide).await;
+
+            decided
+                .map(drop)
+                .map_err(|error| match (error.status(), decision) {
+                    (ExitStatus::Forbidden, Decision::Approved) => error.hint(approver()),
+                    (ExitStatus::Forbidden, Decision::Rejected) => {
+                        error.hint(approver()).hint(format!(
+                            "the person who planned it can cancel it with {}",
+                            command!("operation cancel {}", request.operation_id)
+                        ))
+                    }
+                    _ => error,
+                })
+        };
+
+        Ok(self.transact(request, Mode::Apply, decide).await?)
+    }
+}
+
+fn approver() -> String {
+    let grants = command!("migrate grants --role NAME --approver");
+    format!("approvers need the privileges listed by {grants}")
+}
+
+/// Copies `by` and adds a field to its audit record.
+pub(in crate::store) fn with(by: &Attribution, what: &str, value: Value) -> Attribution {
+    let mut by = by.clone();
+    if let Some(fields) = by.record.as_object_mut() {
+        fields.insert(what.to_owned(), value);
+    }
+    by
+}

@@ -1,0 +1,353 @@
+//! Reads recorded operations, and the hash chain that reveals tampering.
+
+use serde_json::Value;
+use sqlx::postgres::PgRow;
+use sqlx::types::Json;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use crate::base::glob::Glob;
+use crate::base::instant::Instant;
+use crate::base::time_bound::Bound;
+use crate::domain::audit_chain::Link;
+use crate::domain::sort_order::TimeOrder;
+use crate::error::Result;
+use crate::store::postgres::prefetch::IN_TIME;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::filters::any;
+
+queries! {
+    LIST = [include_str!("audit/list.sql")];
+    ITEMS = [include_str!("audit/items.sql")];
+    RECORDS = [include_str!("audit/records.sql")];
+
+    // The expected and the actual end of the chain.
+    HEAD = ["
+        SELECT h.sequence, h.hash, (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
+        FROM whizbang_operator.audit_head AS h"];
+
+    DIFFERENCES = [include_str!("audit/differences.sql")];
+
+    // The oldest operation without an audit record.
+    UNRECORDED = ["
+        SELECT o.operation_id
+        FROM whizbang_operator.operations AS o
+        WHERE NOT EXISTS (SELECT FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id)
+        ORDER BY o.started_at, o.operation_id
+        LIMIT 1"];
+}
+
+/// Selects operations. An empty list matches everything.
+#[derive(Clone, Debug, Default)]
+pub struct OperationFilter {
+    pub services: Vec<String>,
+    /// Ran at this time or later.
+    pub since: Option<Bound>,
+    /// Ran at this time or earlier.
+    pub until: Option<Bound>,
+    /// Matches the actor or the OS user of whoever planned or applied it.
+    pub actor: Option<Glob>,
+    pub actions: Vec<String>,
+    /// The id of an operation, message, dead letter or stream.
+    pub target: Option<Uuid>,
+    pub ticket: Option<Glob>,
+    pub states: Vec<String>,
+    /// Selects only, or all but, the unattended runs that changed nothing.
+    pub idle: Option<bool>,
+    /// Takes the newest operations of each actor in turn, instead of the newest overall.
+    pub fair_to_actors: bool,
+}
+
+/// An operation as it was recorded.
+#[derive(Clone, Debug, FromRow)]
+pub struct Operation {
+    pub operation_id: Uuid,
+    pub action: String,
+    /// The service's schema.
+    pub service: String,
+    /// `running`, `settled`, `refused` or `failed`.
+    pub state: String,
+    pub actor: String,
+    pub os_user: String,
+    pub host: String,
+    pub database_role: String,
+    pub reason: String,
+    pub ticket: Option<String>,
+    #[sqlx(json)]
+    pub selection: Value,
+    /// The options that changed what was done.
+    #[sqlx(json)]
+    pub parameters: Value,
+    /// The command line after redaction.
+    pub argv: Vec<String>,
+    pub tool_version: String,
+    /// The era of the service's schema.
+    pub era: String,
+    pub started_at: Instant,
+    pub settled_at: Option<Instant>,
+    /// All items.
+    pub matched: i64,
+    /// Items changed.
+    pub done: i64,
+    /// Items left alone.
+    pub skipped: i64,
+    /// Items that could not be changed.
+    pub failed: i64,
+    /// Items not looked at.
+    pub pending: i64,
+    pub error: Option<String>,
+    /// When the required approval was bypassed.
+    pub glass_broken_at: Option<Instant>,
+    /// The number of items undone since, if any.
+    pub undone: Option<i64>,
+    /// The first item, as it was named.
+    pub first_item: Option<String>,
+    /// When a stored plan was first applied. The fields above describe its planning.
+    pub applied_at: Option<Instant>,
+    pub applied_by: Option<String>,
+    pub applied_by_role: Option<String>,
+}
+
+impl Operation {
+    /// When it began to make changes, or when it was planned if it hasn't yet.
+    pub fn ran_at(&self) -> Instant {
+        self.applied_at.unwrap_or(self.started_at)
+    }
+
+    /// The actor at the time of [`ran_at`](Self::ran_at).
+    pub fn ran_by(&self) -> &str {
+        self.applied_by.as_deref().unwrap_or(&self.actor)
+    }
+}
+
+/// Lists matching operations in time order.
+pub async fn list(
+    tx: &mut ReadTx<'_>,
+    filter: &OperationFilter,
+    order: TimeOrder,
+    after: Option<(Instant, Uuid)>,
+    limit: i64,
+) -> Result<Vec<Operation>> {
+    tx.capabilities().require_operator_schema()?;
+    let list = statement(LIST)
+        .bind(after.map(|(time, _)| time))
+        .bind(after.map(|(_, id)| id))
+        .bind(limit)
+        .bind(any(filter.services.clone()))
+        .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(filter.actor.as_ref().map(Glob::to_like))
+        .bind(any(filter.actions.clone()))
+        .bind(filter.target)
+        .bind(filter.ticket.as_ref().map(Glob::to_like))
+        .bind(any(filter.states.clone()))
+        .bind(order == TimeOrder::Newest)
+        .bind(filter.idle)
+        .bind(filter.fair_to_actors);
+
+    tx.rows("list the operations", list).await
+}
+
+#[derive(Clone, Debug)]
+pub struct Item {
+    /// The id as it was given.
+    pub named: String,
+    pub source_table: Option<String>,
+    pub message_id: Option<Uuid>,
+    pub dead_letter_id: Option<Uuid>,
+    pub stream_id: Option<Uuid>,
+    pub result: String,
+    /// The code of the reason why the item was not done.
+    pub code: Option<String>,
+    /// What was done or why not.
+    pub message: Option<String>,
+    /// The row as it was.
+    pub before: Option<Value>,
+    /// The row's state after the change.
+    pub after: Option<Value>,
+}
+
+impl FromRow<'_, PgRow> for Item {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let json = |name: &str| {
+            row.try_get::<Option<Json<Value>>, _>(name)
+                .map(|json| json.map(|json| json.0))
+        };
+
+        Ok(Self {
+            named: row.try_get("named")?,
+            source_table: row.try_get("source_table")?,
+            message_id: row.try_get("message_id")?,
+            dead_letter_id: row.try_get("dead_letter_id")?,
+            stream_id: row.try_get("stream_id")?,
+            result: row.try_get("result")?,
+            code: row.try_get("code")?,
+            message: row.try_get("message")?,
+            before: json("before")?,
+            after: json("after")?,
+        })
+    }
+}
+
+/// The first `limit` items of an operation. Row images include message bodies only if `bodies` is
+/// set.
+pub async fn items(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    limit: i64,
+    bodies: bool,
+    results: &[String],
+) -> Result<Vec<Item>> {
+    let items = statement(ITEMS)
+        .bind(operation)
+        .bind(limit)
+        .bind(bodies)
+        .bind(any(results.to_vec()));
+    tx.rows("read the operation's items", items).await
+}
+
+/// A record of the chain.
+#[derive(Clone, Debug, FromRow)]
+pub struct Record {
+    pub sequence: i64,
+    pub recorded_at: Instant,
+    pub operation_id: Uuid,
+    /// The exact text that was hashed.
+    pub body: String,
+    pub previous_hash: Vec<u8>,
+    pub hash: Vec<u8>,
+}
+
+impl Record {
+    pub fn link(&self) -> Link<'_> {
+        Link {
+            sequence: self.sequence,
+            body: &self.body,
+            previous_hash: &self.previous_hash,
+            hash: &self.hash,
+        }
+    }
+}
+
+/// The records after sequence number `after`, oldest first.
+pub async fn records(
+    tx: &mut ReadTx<'_>,
+    after: i64,
+    since: Option<&Bound>,
+    limit: i64,
+) -> Result<Vec<Record>> {
+    tx.capabilities().require_operator_schema()?;
+    let since = since.map(|bound| bound.fix(tx.now()));
+    let records = statement(RECORDS).bind(after).bind(since).bind(limit);
+    tx.rows("read the audit log", records).await
+}
+
+/// The expected and the actual end of the chain.
+#[derive(Clone, Debug, FromRow)]
+pub struct Head {
+    /// The expected last record.
+    pub sequence: i64,
+    /// The expected hash of that record.
+    pub hash: Vec<u8>,
+    /// The actual last record.
+    pub last: Option<i64>,
+}
+
+/// The head of the chain, or `None` if somebody deleted it.
+pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
+    tx.capabilities().require_approvals()?;
+    tx.optional("read the head of the audit log", statement(HEAD))
+        .await
+}
+
+/// An audit record that disagrees with the stored data.
+#[derive(Clone, Debug, FromRow)]
+pub struct Difference {
+    pub sequence: i64,
+    pub operation_id: Uuid,
+    /// `columns`, `operation-missing`, `operation` or `items`.
+    pub code: String,
+    /// The columns of the operation that differ.
+    pub columns: Option<String>,
+}
+
+/// Finds the first record in `first..=last` that disagrees with the stored data.
+///
+/// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must
+/// already be verified.
+pub async fn difference(
+    tx: &mut ReadTx<'_>,
+    first: i64,
+    last: i64,
+    right: Option<i64>,
+) -> Result<Option<Difference>> {
+    let compare = statement(DIFFERENCES)
+        .bind(first)
+        .bind(last)
+        .bind(right)
+        .bind(None::<i32>);
+    tx.optional("compare the audit log with the operations", compare)
+        .await
+}
+
+/// The [`head`] of the chain and its last `count` records.
+pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Record>)>> {
+    tx.capabilities().require_approvals()?;
+    const DOING: &str = "read the end of the audit log";
+    let [head, records] = tx.batch(DOING, ask_end(count)).await?;
+    let records = read(DOING, &records)?;
+    Ok(read(DOING, &head)?.pop().map(|head| (head, records)))
+}
+
+fn ask_end(count: i32) -> [Statement; 2] {
+    let last = statement(RECORDS)
+        .bind(None::<i64>)
+        .bind(None::<Instant>)
+        .bind(count);
+    [statement(HEAD), last]
+}
+
+/// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
+pub async fn difference_at_end(
+    tx: &mut ReadTx<'_>,
+    count: i32,
+) -> Result<Option<Option<Difference>>> {
+    const DOING: &str = "compare the audit log with the operations";
+    let [found] = tx
+        .batch_within(DOING, None, [ask_difference(count)])
+        .await?;
+    found
+        .map(|found| Ok(read(DOING, &found)?.pop()))
+        .transpose()
+}
+
+fn ask_difference(count: i32) -> Statement {
+    // Trust the prune records of the whole chain, because only its end was verified here.
+    let compare = statement(DIFFERENCES);
+    compare
+        .bind(None::<i64>)
+        .bind(None::<i64>)
+        .bind(None::<i64>)
+        .bind(count)
+}
+
+/// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later
+/// statements to half a second.
+pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
+    if !tx.capabilities().approvals {
+        return Vec::new();
+    }
+    let end = ask_end(count).into_iter();
+    end.chain([Statement::limit(IN_TIME), ask_difference(count)])
+        .collect()
+}
+
+/// The oldest operation without an audit record.
+pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
+    let unrecorded = statement(UNRECORDED);
+    let found: Vec<Uuid> = tx
+        .ids("look for operations without an audit record", unrecorded)
+        .await?;
+    Ok(found.first().copied())
+}

@@ -1,0 +1,393 @@
+//! Changes: a transaction that cannot commit without its audit record.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::bulk::{self, Plan};
+use super::operations;
+use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::failure::{failure, needs_approver};
+use crate::store::postgres::session::{Access, Store};
+use crate::store::service::read::require_service;
+use crate::store::service::schema::privileges;
+use crate::store::service::writes::wakeups;
+
+/// How an operation ended.
+#[derive(Clone, Debug)]
+pub struct Settled {
+    pub operation_id: Uuid,
+    pub outcomes: Vec<Outcome>,
+}
+
+impl Settled {
+    pub fn tally(&self) -> Tally {
+        Tally::of(&self.outcomes)
+    }
+}
+
+/// How to continue an operation after the work of its first transaction.
+#[derive(Clone, Debug)]
+pub enum Next<T> {
+    /// Its members are kept as a plan, for [`Store::chunk`].
+    Keep(T),
+    /// All items were handled in this transaction. Holds their ordinals and outcomes.
+    Done(Vec<i32>, Vec<Outcome>),
+    /// Nothing is kept.
+    Leave(T),
+}
+
+/// The result of an operation's first transaction.
+#[derive(Debug)]
+pub enum Begun<T> {
+    Planned(Plan, T),
+    Done(Settled),
+    /// No operation was recorded. Holds the value of [`Next::Leave`].
+    Left(T),
+    /// The policy requires an approver for a change of this size, so it was rolled back. Holds the
+    /// refusal.
+    NeedsApprover(Error),
+}
+
+impl Store {
+    /// Starts an operation. `work` either performs all of it, or chooses members that are saved as
+    /// a plan.
+    ///
+    /// The changes, outcomes and audit record commit together. A dry run does the same and rolls
+    /// back, and an operation without items leaves no trace. If `work` fails, everything is rolled
+    /// back, and the failure is recorded for items that were named explicitly.
+    ///
+    /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be
+    /// written. If the connection is lost, the error (8) says whether the change was committed.
+    pub async fn operate<T>(
+        &mut self,
+        request: &Request,
+        mode: Mode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Next<T>>,
+    ) -> Result<Begun<T>> {
+        let attempt = async |tx: &mut AuditedTx<'_>| {
+            operations::start(tx, request).await?;
+            let seen = match work(tx).await? {
+                Next::Keep(seen) => seen,
+                Next::Leave(seen) => {
+                    tx.keep_nothing();
+                    return Ok(Begun::Left(seen));
+                }
+                Next::Done(places, outcomes) => {
+                    if outcomes.is_empty() {
+                        tx.keep_nothing();
+                    } else {
+                        operations::conclude(tx, &places, &outcomes).await?;
+                    }
+
+                    return Ok(Begun::Done(Settled {
+                        operation_id: request.operation_id,
+                        outcomes,
+                    }));
+                }
+            };
+
+            let plan = bulk::keep(tx).await?;
+            if plan.members == 0 {
+                tx.keep_nothing();
+            } else if mode == Mode::Apply {
+                operations::append_audit(tx).await?;
+            }
+
+            Ok(Begun::Planned(plan, seen))
+        };
+
+        match self.transact(request, mode, attempt).await {
+            Ok(begun) => Ok(begun),
+            Err(Attempt::Commit(error)) => Err(error),
+            Err(Attempt::Work(error)) if needs_approver(&error) => Ok(Begun::NeedsApprover(error)),
+            Err(Attempt::Work(error)) => {
+                if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) {
+                    return Err(match self.record_failure(request, &error).await {
+                        Ok(()) => error,
+                        Err(_) => {
+                            let _ = self.rollback().await;
+                            error.hint("this failure could not be recorded in the audit log")
+                        }
+                    });
+                }
+                Err(error)
+            }
+        }
+    }
+
+    /// Like [`operate`](Self::operate), for `work` that always performs the whole operation.
+    pub async fn mutate(
+        &mut self,
+        request: &Request,
+        mode: Mode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
+    ) -> Result<Settled> {
+        let all = async |tx: &mut AuditedTx<'_>| {
+            let outcomes = work(tx).await?;
+            Ok(Next::<()>::Done(operations::places(&outcomes), outcomes))
+        };
+
+        match self.operate(request, mode, all).await? {
+            Begun::Done(settled) => Ok(settled),
+            Begun::NeedsApprover(refusal) => Err(refusal),
+            Begun::Planned(..) | Begun::Left(()) => {
+                Err(Error::bug("an operation did not complete"))
+            }
+        }
+    }
+
+    /// Starts a parent operation. It is committed as running, with an audit record, so that it is
+    /// visible if it never finishes.
+    pub async fn begin_operation(&mut self, request: &Request) -> Result<()> {
+        let begin = async |tx: &mut AuditedTx<'_>| {
+            operations::start(tx, request).await?;
+            operations::append_audit(tx).await
+        };
+        Ok(self.transact(request, Mode::Apply, begin).await?)
+    }
+
+    /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit
+    /// record.
+    pub async fn end_operation(&mut self, request: &Request, outcomes: &[Outcome]) -> Result<()> {
+        let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
+        Ok(self.transact(request, Mode::Apply, end).await?)
+    }
+
+    /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work`
+    /// must write any that is needed.
+    pub(super) async fn transact<T>(
+        &mut self,
+        request: &Request,
+        mode: Mode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
+    ) -> Result<T, Attempt> {
+        self.transact_with(Access::Write, request, mode, work).await
+    }
+
+    /// Like [`transact`](Self::transact), with a choice of isolation.
+    pub(super) async fn transact_with<T>(
+        &mut self,
+        access: Access,
+        request: &Request,
+        mode: Mode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
+    ) -> Result<T, Attempt> {
+        match self.attempt(access, request, mode, work).await {
+            Ok((value, None)) => Ok(value),
+            Ok((_, Some((error, Some(xid))))) => Err(Attempt::Commit(
+                self.explain_lost_commit(request, error, &xid).await,
+            )),
+            Ok((_, Some((error, None)))) => Err(Attempt::Work(error)),
+            Err(error) => {
+                // The rollback may fail too, if the connection is gone. The first error is the one
+                // to report.
+                let _ = self.rollback().await;
+                Err(Attempt::Work(
+                    self.with_missing_grants(request.action, error).await,
+                ))
+            }
+        }
+    }
+
+    /// Adds the missing grants to a permission error, as hints. A new release of the service's
+    /// functions may need more than before.
+    async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
+        if error.status() != ExitStatus::Forbidden {
+            return error;
+        }
+
+        let missing = self
+            .read(async |tx| privileges::missing_for(tx, action.name()).await)
+            .await;
+        let missing = missing.unwrap_or_default();
+        if !missing.is_empty() && self.is_requester().await.unwrap_or_default() {
+            return error.hint(
+                "this command can't be sent to a runner, so it needs a role with direct access",
+            );
+        }
+
+        missing.into_iter().fold(error, |error, grant| {
+            error.hint(format!("ask the schema owner to run `{grant}`"))
+        })
+    }
+
+    /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction
+    /// id.
+    async fn attempt<T>(
+        &mut self,
+        access: Access,
+        request: &Request,
+        mode: Mode,
+        work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
+    ) -> Result<(T, Option<(Error, Option<String>)>)> {
+        self.require_full_view()?;
+        let schema = self.scope().single()?.map(str::to_owned);
+        let progress = self.progress();
+        let trust = self.trust();
+        let limits = self.limits();
+        let read = self.begin(schema.as_deref(), access).await?;
+        progress.changing(request.operation_id);
+
+        let mut tx = AuditedTx::of(read, request, mode);
+        tx.trust = trust;
+        require_service(tx.capabilities(), schema.as_deref())?;
+        tx.capabilities().require_approvals()?;
+
+        let value = work(&mut tx).await?;
+        tx.flush("finish the change").await?;
+        if tx.mode == Mode::DryRun {
+            sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
+                .execute(&mut *tx.read.connection)
+                .await
+                .map_err(|error| failure("check the constraints", error))?;
+            self.rollback().await?;
+            return Ok((value, None));
+        }
+
+        progress.committing();
+        let committed = sqlx::raw_sql("COMMIT")
+            .execute(&mut *tx.read.connection)
+            .await;
+        let xid = tx.xid.take();
+        match committed.map_err(commit_failure) {
+            Ok(_) => {
+                progress.closed();
+                if request.action.changes_the_service() {
+                    wakeups::queued(&mut tx, limits).await;
+                }
+                Ok((value, None))
+            }
+            Err((error, true)) => Ok((value, Some((error, xid)))),
+            Err((error, false)) => Err(error),
+        }
+    }
+
+    /// Records a failed change in a separate transaction.
+    async fn record_failure(&mut self, request: &Request, error: &Error) -> Result<()> {
+        let schema = self.scope().single()?.map(str::to_owned);
+        let read = self.begin(schema.as_deref(), Access::Write).await?;
+        let mut tx = AuditedTx::of(read, request, Mode::Apply);
+        operations::start(&mut tx, request).await?;
+
+        let failed = |named: &String| Outcome {
+            named: named.clone(),
+            target: None,
+            result: ItemResult::Failed,
+            code: Some("operation-failed".to_owned()),
+            message: error.to_string(),
+            warnings: Vec::new(),
+            after: Value::Null,
+        };
+        let outcomes: Vec<Outcome> = request.named.iter().map(failed).collect();
+        operations::settle(&mut tx, &outcomes, "failed", Some(&error.to_string())).await?;
+        operations::append_audit(&mut tx).await?;
+
+        let committed = sqlx::raw_sql("COMMIT")
+            .execute(&mut *tx.read.connection)
+            .await;
+        self.progress().closed();
+
+        committed
+            .map(drop)
+            .map_err(|error| failure("record the failure", error))
+    }
+
+    /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
+    pub(super) async fn explain_lost_commit(
+        &mut self,
+        request: &Request,
+        error: Error,
+        xid: &str,
+    ) -> Error {
+        self.forget_connection();
+        let operation_id = request.operation_id;
+
+        // In a bulk operation this was only one chunk, so say nothing about the others.
+        let (what, nothing) = match self.progress().unfinished() {
+            Some(_) => ("the current chunk", "the current chunk was not applied"),
+            None => ("the change", "nothing was changed"),
+        };
+
+        for _ in 0..10 {
+            let status = self
+                .read_bare(async |tx| operations::transaction_status(tx, xid).await)
+                .await;
+
+            match status.as_ref().map(|status| status.as_deref()) {
+                Ok(Some("committed")) => {
+                    return Error::new(
+                        ExitStatus::Unavailable,
+                        format!("the connection was lost, but {what} was committed"),
+                    )
+                    .hint(format!(
+                        "run {} to see what was done",
+                        command!("audit show {operation_id}")
+                    ))
+                    .because(error);
+                }
+                Ok(Some("aborted")) => {
+                    let lost = format!("the connection was lost and {nothing}");
+                    let lost = Error::new(ExitStatus::Unavailable, lost).because(error);
+                    return match self.progress().unfinished() {
+                        Some(_) => lost,
+                        None => lost.hint("run the same command again"),
+                    };
+                }
+                _ => tokio::time::sleep(Duration::from_millis(500)).await,
+            }
+        }
+
+        Error::new(
+            ExitStatus::Unavailable,
+            "the connection was lost during commit; the change may or may not have been applied",
+        )
+        .hint(format!(
+            "run {} when the server is back; if the audit record exists, the change was applied",
+            command!("audit show {operation_id}")
+        ))
+        .because(error)
+    }
+}
+
+/// Converts a COMMIT error, and returns whether the commit is in doubt. It is not if the server
+/// itself refused.
+pub(super) fn commit_failure(error: sqlx::Error) -> (Error, bool) {
+    let answered = matches!(error, sqlx::Error::Database(_));
+    let error = failure("commit the change", error);
+    let in_doubt = !answered || error.status() == ExitStatus::Unavailable;
+    (error, in_doubt)
+}
+
+/// How a transaction failed.
+pub(in crate::store) enum Attempt {
+    /// Before COMMIT: nothing was changed.
+    Work(Error),
+    /// COMMIT got no response. The error says what the server knows about the transaction.
+    Commit(Error),
+}
+
+impl From<Attempt> for Error {
+    fn from(attempt: Attempt) -> Self {
+        match attempt {
+            Attempt::Work(error) | Attempt::Commit(error) => error,
+        }
+    }
+}
+
+/// Whether this failure is recorded. Usage errors, configuration errors and a missing approval come
+/// before the change. After a schema or audit error the record could not be written.
+fn leaves_record(error: &Error) -> bool {
+    !matches!(
+        error.status(),
+        ExitStatus::Usage
+            | ExitStatus::Declined
+            | ExitStatus::Schema
+            | ExitStatus::Config
+            | ExitStatus::Audit
+    )
+}

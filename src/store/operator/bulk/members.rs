@@ -1,0 +1,153 @@
+//! How the members of an operation are selected.
+
+use uuid::Uuid;
+
+use crate::domain::filter::{DeadLetterFilter, WorkFilter};
+use crate::domain::no_op::NoOp;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
+use crate::store::service::filters::{self, FilterContext, verdict_filter};
+
+#[derive(Clone, Debug)]
+pub enum Members {
+    /// The dead letters that pass a filter.
+    DeadLetters(Box<MatchingLetters>),
+    /// The matching dead letters that the service's sweep for this generation would take.
+    Swept(Box<DeadLetterFilter>, String),
+    /// The matching dead letters that were recovered or given up.
+    Finished(Box<DeadLetterFilter>),
+    /// The dead letters that an operation purged.
+    Purged(Uuid),
+    /// The unprocessed work rows that pass a filter.
+    WorkRows(Box<MatchingRows>),
+    /// The rows that quarantines of a stream have parked.
+    Quarantined(Uuid),
+    /// Work rows, in one table or any, and their followers.
+    Tails(Vec<Uuid>, Option<WorkTable>),
+    /// Explicit ids, each judged when its turn comes.
+    Ids(Vec<Uuid>),
+    /// The items that another operation changed.
+    DoneBy {
+        operation: Uuid,
+        /// Whether its items are named by their message rather than by their dead letter.
+        by_message: bool,
+    },
+}
+
+impl Members {
+    pub fn dead_letters(filter: DeadLetterFilter) -> Self {
+        Self::DeadLetters(Box::new(MatchingLetters::new(filter)))
+    }
+
+    pub fn work_rows(filter: WorkFilter) -> Self {
+        Self::WorkRows(Box::new(MatchingRows {
+            filter,
+            no_ops: Vec::new(),
+        }))
+    }
+
+    /// Makes a filter on dead letters select messages to run again, with one dead letter for each.
+    ///
+    /// Messages that already came back are left out, unless `again` is set or the filter has
+    /// `--status`.
+    #[must_use]
+    pub fn one_per_message(mut self, again: bool) -> Self {
+        if let Self::DeadLetters(letters) = &mut self {
+            letters.one_per_message = true;
+            letters.with_recovered = again || !letters.filter.statuses.is_empty();
+        }
+        self
+    }
+
+    /// Makes a filter leave out the rows in these states, unless it asks for them by status.
+    #[must_use]
+    pub fn without(mut self, no_ops: impl IntoIterator<Item = NoOp>) -> Self {
+        match &mut self {
+            Self::DeadLetters(letters) => {
+                let statuses = &letters.filter.statuses;
+                letters.no_ops.extend(
+                    no_ops
+                        .into_iter()
+                        .filter(|state| !state.is_asked_for(statuses)),
+                );
+            }
+            Self::WorkRows(rows) => rows.no_ops.extend(no_ops),
+            _ => {}
+        }
+        self
+    }
+
+    /// The states that are left out.
+    pub fn no_ops(&self) -> &[NoOp] {
+        match self {
+            Self::DeadLetters(letters) => &letters.no_ops,
+            Self::WorkRows(rows) => &rows.no_ops,
+            _ => &[],
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct MatchingLetters {
+    filter: DeadLetterFilter,
+    no_ops: Vec<NoOp>,
+    one_per_message: bool,
+    with_recovered: bool,
+}
+
+impl MatchingLetters {
+    pub(super) fn new(filter: DeadLetterFilter) -> Self {
+        Self {
+            filter,
+            no_ops: Vec::new(),
+            one_per_message: false,
+            with_recovered: true,
+        }
+    }
+
+    /// Binds the parameters of `passing.sql` and `matching_dead_letters.sql`.
+    pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
+        let statement = bind_filter(tx, query, &self.filter).await?;
+        Ok(statement
+            .bind(names(&self.no_ops))
+            .bind(self.one_per_message)
+            .bind(self.with_recovered))
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct MatchingRows {
+    filter: WorkFilter,
+    no_ops: Vec<NoOp>,
+}
+
+impl MatchingRows {
+    /// Binds the parameters of the filter and of `work_row_no_op.sql`.
+    pub(super) async fn bind(&self, tx: &mut ReadTx<'_>, query: Query) -> Result<Statement> {
+        let admitted = verdict_filter::work_rows(tx, &self.filter).await?;
+        Ok(filters::work_rows(query, &self.filter, &admitted, tx.now()).bind(names(&self.no_ops)))
+    }
+}
+
+/// Binds the parameters of `passing.sql`.
+pub(super) async fn bind_filter(
+    tx: &mut ReadTx<'_>,
+    query: Query,
+    filter: &DeadLetterFilter,
+) -> Result<Statement> {
+    tx.capabilities().require_dead_letters()?;
+    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
+    Ok(filters::dead_letters(
+        query,
+        filter,
+        &admitted,
+        FilterContext::by(tx),
+    ))
+}
+
+fn names(no_ops: &[NoOp]) -> Vec<&'static str> {
+    no_ops.iter().map(|state| state.name()).collect()
+}

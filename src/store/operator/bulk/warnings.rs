@@ -1,0 +1,115 @@
+//! Warnings about a whole plan of dead letters, as opposed to objections to single ones.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::Kinds;
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::{Next, RecoveryRules};
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::health::instances;
+use crate::store::service::writes::promotion;
+
+queries! {
+    // Counts the members that arrived so often that the service may treat them as poison.
+    // $1 operation  $2 arrivals
+    SEEN_OFTEN = ["
+        SELECT count(*) AS count
+        FROM whizbang_operator.members AS m
+        JOIN wh_message_deduplication AS seen ON seen.message_id = m.message_id
+        WHERE m.operation_id = $1 AND m.source_table IN ('wh_inbox', 'broker') AND seen.observation_count >= $2"],
+        needs: ["wh_message_deduplication.observation_count"];
+
+    OLD_INSTANCES = [include_str!("warnings/old_instances.sql")], needs: ["wh_dead_letters"];
+}
+
+/// After this many arrivals, the service may treat a replay as poison (facts §1.12).
+const OFTEN: i32 = 3;
+
+/// Each warning with the number of members or instances that it concerns.
+pub type Warnings = Vec<(String, i64)>;
+
+#[derive(FromRow)]
+struct Count {
+    count: i64,
+}
+
+/// Counts the dead letters of these kinds by what would happen to them without a replay.
+pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
+    let mut found: BTreeMap<&'static str, i64> = BTreeMap::new();
+    for (kind, span) in kinds {
+        let status = RecoveryStatus::from_i32(kind.recovery_status);
+        let disposition = Disposition::from_i32(kind.disposition);
+        let due_at = (!kind.due).then_some(Instant::Infinity);
+        let what = match Next::of(
+            status,
+            disposition,
+            kind.recovered,
+            &kind.source_table,
+            due_at,
+            recovery,
+        ) {
+            Next::Service(None) => "due for automatic recovery now",
+            Next::Service(_) => "due for automatic recovery later",
+            Next::HeldUntilDeploy => "due for automatic recovery at the next deploy",
+            Next::Held => "held by an operator",
+            Next::Interrupted => "in a recovery that started but did not finish",
+            Next::InQueue => "already requeued, so their messages will run",
+            // Each of these already gets an objection of its own.
+            Next::GivenUp | Next::Done => continue,
+            next => next.shown(),
+        };
+
+        *found.entry(what).or_default() += span.count;
+    }
+
+    found
+        .into_iter()
+        .map(|(what, count)| (what.to_owned(), count))
+        .collect()
+}
+
+/// The warnings for the transaction's operation, whose members are dead letters.
+pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
+    let operation = tx.operation_id();
+    let mut warnings = Warnings::new();
+    if tx
+        .capabilities()
+        .column("wh_message_deduplication", "observation_count")
+    {
+        let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
+        let Count { count } = tx.row("read the delivery counts", seen).await?;
+        if count > 0 {
+            warnings.push((
+                format!(
+                    "arrived {OFTEN} or more times, so the service may treat them as poison \
+                     (--reset-observations)"
+                ),
+                count,
+            ));
+        }
+    }
+
+    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
+        let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
+        let old: Vec<Uuid> = tx.ids("read the instances' generations", old).await?;
+        if !old.is_empty() {
+            let count = i64::try_from(old.len()).unwrap_or(i64::MAX);
+            warnings.push((
+                format!(
+                    "live instances that record dead letters under a generation older than \
+                     {newest}, so a fix is not fully deployed"
+                ),
+                count,
+            ));
+        }
+    }
+
+    Ok(warnings)
+}

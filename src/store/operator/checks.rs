@@ -1,0 +1,184 @@
+//! Queries that only health checks use, and the acknowledgements of checks.
+
+use serde_json::Value;
+use sqlx::FromRow;
+use sqlx::postgres::PgRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::query::{NOTHING, Query};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    PARKED_OVERDUE = [include_str!("checks/parked_overdue.sql")];
+    PARKED = [include_str!("checks/parked.sql")];
+    APPROVALS = [include_str!("checks/approvals.sql")];
+    INTERRUPTED = [include_str!("checks/interrupted.sql")];
+
+    // The latest acknowledgement of each of a service's checks.
+    // $1 service
+    ACKNOWLEDGED = ["
+        SELECT DISTINCT ON (o.parameters ->> 'check') o.actor, o.reason, o.parameters
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $1 AND o.action = 'acknowledge' AND o.state = 'settled'
+        ORDER BY o.parameters ->> 'check', o.started_at DESC, o.operation_id DESC"];
+}
+
+/// Parked rows that have not moved although their time has come.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub struct Overdue {
+    pub rows: i64,
+    /// The earliest due time.
+    pub until: Option<Instant>,
+    /// The message with that due time.
+    pub first: Option<Uuid>,
+}
+
+/// Counts the parked rows that are overdue by at least a minute.
+pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
+    require_records(tx)?;
+    let ask = ask_parked_overdue(tx);
+    one(tx, "look for parked rows that are overdue", ask).await
+}
+
+/// The query of [`parked_overdue`], for prefetching.
+pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Statement {
+    about_service(tx, PARKED_OVERDUE)
+}
+
+/// An operation whose messages are still parked.
+#[derive(FromRow)]
+pub struct Parked {
+    pub operation_id: Uuid,
+    pub actor: String,
+    pub reason: String,
+    pub started_at: Instant,
+    pub count: i64,
+}
+
+/// The latest operations first.
+pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
+    require_records(tx)?;
+    tx.rows(
+        "list the parked messages",
+        statement(PARKED).bind(tx.service()).bind(limit),
+    )
+    .await
+}
+
+/// Operations that await approval, and those that bypassed it within the last day.
+#[derive(Clone, Debug, FromRow)]
+pub struct Approvals {
+    pub waiting: i64,
+    /// When `first_waiting` was planned.
+    pub since: Option<Instant>,
+    pub first_waiting: Option<Uuid>,
+    /// How many bypassed approval.
+    pub broken: i64,
+    /// The latest operation that did so.
+    pub last_broken: Option<Uuid>,
+    /// Who planned `last_broken`.
+    pub broken_by: Option<String>,
+}
+
+pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
+    require_records(tx)?;
+    tx.capabilities().require_approvals()?;
+    let ask = ask_approvals(tx);
+    one(tx, "look for approvals", ask).await
+}
+
+/// The query of [`approvals`], for prefetching.
+pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
+    if tx.capabilities().approvals {
+        about_service(tx, APPROVALS)
+    } else {
+        statement(NOTHING)
+    }
+}
+
+/// An unfinished bulk operation that nobody is working on.
+#[derive(Clone, Debug, FromRow)]
+pub struct Interrupted {
+    pub operation_id: Uuid,
+    pub action: String,
+    pub pending: i64,
+    /// When it last made progress.
+    pub last_at: Instant,
+}
+
+/// Returns nothing if this role may not read our records.
+pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
+    const DOING: &str = "look for interrupted operations";
+    let [rows] = tx.batch(DOING, [ask_interrupted(tx)]).await?;
+    read(DOING, &rows)
+}
+
+/// The query of [`interrupted`], for prefetching.
+pub fn ask_interrupted(tx: &ReadTx<'_>) -> Statement {
+    if tx.capabilities().approvals {
+        about_service(tx, INTERRUPTED)
+    } else {
+        statement(NOTHING)
+    }
+}
+
+/// A query of our records for this service, or an empty statement if this role may not read them.
+fn about_service(tx: &ReadTx<'_>, sql: Query) -> Statement {
+    if tx.capabilities().operations_readable {
+        statement(sql).bind(tx.service())
+    } else {
+        statement(NOTHING)
+    }
+}
+
+async fn one<T>(tx: &mut ReadTx<'_>, doing: &str, ask: Statement) -> Result<T>
+where
+    T: for<'r> FromRow<'r, PgRow>,
+{
+    let [rows] = tx.batch(doing, [ask]).await?;
+    read(doing, &rows)?
+        .pop()
+        .ok_or_else(|| Error::bug("a query that should return one row returned none"))
+}
+
+/// A record that somebody silenced a check.
+#[derive(Clone, Debug, FromRow)]
+pub struct Acknowledgement {
+    pub actor: String,
+    pub reason: String,
+    /// The check and its state at the time.
+    #[sqlx(json)]
+    pub parameters: Value,
+}
+
+/// The latest acknowledgement of each check. Returns nothing if this role may not read our records.
+pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
+    const DOING: &str = "look for acknowledgements";
+    let [latest] = tx.batch(DOING, [ask_acknowledged(tx)]).await?;
+    read(DOING, &latest)
+}
+
+/// The query of [`acknowledged`], for prefetching.
+pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Statement {
+    about_service(tx, ACKNOWLEDGED)
+}
+
+fn require_records(tx: &ReadTx<'_>) -> Result<()> {
+    tx.capabilities().require_operator_schema()?;
+    if tx.capabilities().operations_readable {
+        return Ok(());
+    }
+
+    Err(Error::new(
+        ExitStatus::Forbidden,
+        "this role is not allowed to read the tables in schema 'whizbang_operator'",
+    )
+    .hint(format!(
+        "request the privileges listed by {}",
+        command!("migrate grants --role NAME")
+    )))
+}

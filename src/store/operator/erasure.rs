@@ -1,0 +1,66 @@
+//! Finds and deletes what is left of purged streams: their dead letters, and the rows that
+//! operations saved.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::error::{ExitStatus, Result};
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::messages::rerun::PURGE_MARKERS;
+
+queries! {
+    LEFTOVERS = [include_str!("erasure/leftovers.sql")], needs: ["wh_stream_purge_markers", "wh_dead_letters"];
+
+    // Deletes the saved rows of purged streams.
+    // $1 the operation that erases  $2 streams
+    ERASE = ["SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
+}
+
+/// What is left of a purged stream.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub struct Leftovers {
+    pub stream_id: Uuid,
+    pub dead_letters: i64,
+    /// The items of the audit log that have a copy of a row.
+    pub saved_rows: i64,
+}
+
+/// Counts the leftovers of those of `streams` that were purged. Without `streams`, finds all purged
+/// streams that have any.
+pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<Vec<Leftovers>> {
+    if !tx.capabilities().table(PURGE_MARKERS) {
+        return Ok(Vec::new());
+    }
+
+    let find = statement(LEFTOVERS)
+        .bind(streams.map(<[Uuid]>::to_vec))
+        .bind(tx.service());
+    tx.rows("find the remaining data of purged streams", find)
+        .await
+}
+
+/// Deletes the saved rows of these streams, and returns their number by stream. This locks the
+/// audit chain until the transaction ends.
+pub async fn erase_saved_rows(
+    tx: &mut AuditedTx<'_>,
+    streams: &[Uuid],
+) -> Result<BTreeMap<Uuid, i64>> {
+    let erase = statement(ERASE)
+        .bind(tx.operation_id())
+        .bind(streams.to_vec());
+    let erased = tx
+        .rows::<(Uuid, i64)>("delete the saved rows", erase)
+        .await
+        .map_err(|error| match error.status() {
+            ExitStatus::Forbidden => error.hint(
+                "the owner of schema whizbang_operator needs SELECT on wh_stream_purge_markers",
+            ),
+            _ => error,
+        });
+
+    Ok(erased?.into_iter().collect())
+}

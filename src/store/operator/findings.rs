@@ -1,0 +1,438 @@
+//! Findings, which invariant checks record and people resolve.
+//!
+//! A check is not an operation, because it decides nothing and only stores what its query saw. It
+//! has its own write path, limited to these tables. Resolving a finding is an ordinary audited
+//! change.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use sqlx::FromRow;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::base::time_bound::Bound;
+use crate::domain::finding::{Finding, FindingChange};
+use crate::domain::invariant::{Invariant, Verdict, Violation};
+use crate::domain::sort_order::TimeOrder;
+use crate::error::{Error, Result};
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::failure::failure;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::filters::any;
+
+queries! {
+    // Keeps other checks from writing an invariant's findings until this transaction ends.
+    // $1 service  $2 invariant
+    LOCK_INVARIANT = ["
+        SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'), hashtext($1 || ' ' || $2))"];
+
+    CHECKED = [include_str!("findings/checked.sql")];
+    RECORD = [include_str!("findings/record.sql")];
+    LIST = [include_str!("findings/list.sql")];
+
+    // Looks up findings by id, key or saga.
+    // $1 services  $2 ids  $3 keys and sagas
+    NAMED = ["
+        SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
+        FROM whizbang_operator.findings AS f
+        WHERE ($1::text[] IS NULL OR f.service = ANY ($1))
+          AND (f.finding_id = ANY ($2) OR f.key = ANY ($3) OR f.saga_id = ANY ($3))
+        ORDER BY f.first_seen_at, f.finding_id"];
+
+    // The history of some findings, oldest first.
+    // $1 findings
+    CHANGES = ["
+        SELECT c.finding_id, c.at, c.change, c.details, c.operation_id, o.actor, o.reason
+        FROM whizbang_operator.finding_changes AS c
+        LEFT JOIN whizbang_operator.operations AS o ON o.operation_id = c.operation_id
+        WHERE c.finding_id = ANY ($1)
+        ORDER BY c.finding_id, c.at, c.change"];
+
+    LAST_CHECKS = [include_str!("findings/last_checks.sql")];
+
+    // Locks findings.
+    // $1 findings
+    LOCK = ["
+        SELECT f.finding_id AS id
+        FROM whizbang_operator.findings AS f
+        WHERE f.finding_id = ANY ($1)
+        ORDER BY f.finding_id
+        FOR UPDATE"];
+
+    // Records the before-images of findings.
+    // $1 operation  $2 ordinals of the items  $3 findings
+    RECORD_BEFORE = ["
+        INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, before)
+        SELECT $1, item.ordinal, item.id::text, 'finding', f.finding_id, to_jsonb(f)
+        FROM unnest($2::int[], $3::uuid[]) AS item (ordinal, id)
+        JOIN whizbang_operator.findings AS f ON f.finding_id = item.id"];
+
+    RESOLVE = [include_str!("findings/resolve.sql")];
+}
+
+/// The result of checking an invariant.
+#[derive(Clone, Debug)]
+pub struct InvariantCheck<'c> {
+    pub invariant: &'c Invariant,
+    pub verdict: Verdict,
+    pub violations: &'c [Violation],
+    /// Whether `violations` is the full list.
+    pub complete: bool,
+    /// The time of the query's snapshot.
+    pub at: Instant,
+    /// Why the verdict is unknown.
+    pub error: Option<&'c str>,
+}
+
+/// A finding after a check.
+#[derive(Clone, Debug, FromRow)]
+pub struct RecordedFinding {
+    pub finding_id: Uuid,
+    pub key: String,
+    pub state: String,
+    /// `opened`, `reopened` or `closed`. `None` if the check only saw the finding again.
+    pub change: Option<String>,
+}
+
+impl Store {
+    /// Records a check in its own transaction, and returns the findings that it changed or saw
+    /// again.
+    ///
+    /// A check never overwrites a later check's results, so any number may run at once. Fails with
+    /// conflict (6) if another one outlasts the lock timeout.
+    pub async fn record_check(
+        &mut self,
+        service: &str,
+        checked: &InvariantCheck<'_>,
+    ) -> Result<Vec<RecordedFinding>> {
+        self.require_full_view()?;
+        let mut tx = self.begin(Some(service), Access::Write).await?;
+        let recorded = match record(&mut tx, service, checked).await {
+            Ok(recorded) => recorded,
+            Err(error) => {
+                // The connection itself may be what failed.
+                let _ = self.rollback().await;
+                return Err(error);
+            }
+        };
+
+        let committed = sqlx::raw_sql("COMMIT").execute(&mut *tx.connection).await;
+        self.progress().closed();
+        committed.map(|_| recorded).map_err(|error| {
+            self.forget_connection();
+            failure("record the findings", error)
+        })
+    }
+}
+
+async fn record(
+    tx: &mut ReadTx<'_>,
+    service: &str,
+    checked: &InvariantCheck<'_>,
+) -> Result<Vec<RecordedFinding>> {
+    tx.capabilities().require_findings()?;
+    let InvariantCheck {
+        invariant,
+        violations,
+        ..
+    } = checked;
+    let doing = "record the findings";
+    let lock = statement(LOCK_INVARIANT)
+        .bind(service.to_owned())
+        .bind(invariant.name.clone());
+    tx.raw_rows("wait for a concurrent check of the invariant", lock)
+        .await?;
+
+    let run = statement(CHECKED)
+        .bind(service.to_owned())
+        .bind(invariant.name.clone())
+        .bind(checked.at)
+        .bind(checked.verdict.name())
+        .bind(i64::try_from(violations.len()).unwrap_or(i64::MAX))
+        .bind(checked.error.map(str::to_owned));
+    tx.raw_rows("record the check", run).await?;
+
+    if checked.verdict == Verdict::Unknown {
+        return Ok(Vec::new());
+    }
+
+    let record = statement(RECORD)
+        .bind(service.to_owned())
+        .bind(invariant.name.clone())
+        .bind(invariant.saga.clone())
+        .bind(invariant.severity.name())
+        .bind(invariant.repair.name())
+        .bind(checked.at)
+        .bind(checked.complete)
+        .bind(
+            violations
+                .iter()
+                .map(|_| Uuid::now_v7())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| one.key.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| one.saga_id.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            violations
+                .iter()
+                .map(|one| Json(one.details.clone()))
+                .collect::<Vec<Json<Value>>>(),
+        )
+        .bind(violations.iter().map(Violation::digest).collect::<Vec<_>>());
+
+    tx.rows(doing, record).await
+}
+
+/// Selects findings. An empty list matches everything.
+#[derive(Clone, Debug, Default)]
+pub struct FindingFilter {
+    pub services: Vec<String>,
+    pub invariants: Vec<String>,
+    pub states: Vec<String>,
+    pub severities: Vec<String>,
+    /// Saga names or ids.
+    pub sagas: Vec<String>,
+    /// First seen since then.
+    pub since: Option<Bound>,
+    /// First seen before then.
+    pub until: Option<Bound>,
+}
+
+#[derive(FromRow)]
+struct Row {
+    finding_id: Uuid,
+    service: String,
+    invariant: String,
+    key: String,
+    saga: Option<String>,
+    saga_id: Option<String>,
+    severity: String,
+    repair: String,
+    details: Json<Value>,
+    digest: String,
+    state: String,
+    occurrences: i64,
+    reopened: i32,
+    first_seen_at: Instant,
+    last_seen_at: Instant,
+    checked_at: Instant,
+    changed_at: Instant,
+    evidence: Option<String>,
+    operation_id: Option<Uuid>,
+    needs_approval: bool,
+}
+
+impl From<Row> for Finding {
+    fn from(row: Row) -> Self {
+        Self {
+            finding_id: row.finding_id,
+            service: row.service,
+            invariant: row.invariant,
+            key: row.key,
+            saga: row.saga,
+            saga_id: row.saga_id,
+            severity: row.severity,
+            repair: row.repair,
+            details: row.details.0,
+            digest: row.digest,
+            state: row.state,
+            occurrences: row.occurrences,
+            reopened: row.reopened,
+            first_seen_at: row.first_seen_at,
+            last_seen_at: row.last_seen_at,
+            checked_at: row.checked_at,
+            changed_at: row.changed_at,
+            evidence: row.evidence,
+            operation_id: row.operation_id,
+            needs_approval: row.needs_approval,
+        }
+    }
+}
+
+/// Lists matching findings, ordered by when they were first seen.
+pub async fn list(
+    tx: &mut ReadTx<'_>,
+    filter: &FindingFilter,
+    order: TimeOrder,
+    after: Option<(Instant, Uuid)>,
+    limit: i64,
+) -> Result<Vec<Finding>> {
+    tx.capabilities().require_findings()?;
+    let list = statement(LIST)
+        .bind(after.map(|(time, _)| time))
+        .bind(after.map(|(_, id)| id))
+        .bind(limit)
+        .bind(any(filter.services.clone()))
+        .bind(any(filter.invariants.clone()))
+        .bind(any(filter.states.clone()))
+        .bind(any(filter.severities.clone()))
+        .bind(any(filter.sagas.clone()))
+        .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(order == TimeOrder::Newest);
+    let rows: Vec<Row> = tx.rows("list the findings", list).await?;
+
+    Ok(rows.into_iter().map(Finding::from).collect())
+}
+
+/// Looks up findings by id, key or saga.
+pub async fn named(
+    tx: &mut ReadTx<'_>,
+    services: &[String],
+    ids: &[Uuid],
+    keys: &[String],
+) -> Result<Vec<Finding>> {
+    tx.capabilities().require_findings()?;
+    let find = statement(NAMED)
+        .bind(any(services.to_vec()))
+        .bind(ids.to_vec())
+        .bind(keys.to_vec());
+    let rows: Vec<Row> = tx.rows("look up the findings", find).await?;
+    Ok(rows.into_iter().map(Finding::from).collect())
+}
+
+/// The history of these findings, oldest first.
+pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
+    let find = statement(CHANGES).bind(ids.to_vec());
+    tx.rows("read the findings' history", find).await
+}
+
+columns!(FindingChange {
+    finding_id,
+    at,
+    change,
+    details,
+    operation_id,
+    actor,
+    reason
+});
+
+/// A saga's findings and their history. Empty if our schema has no findings table.
+pub async fn of_saga(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    saga_id: &str,
+) -> Result<(Vec<Finding>, Vec<FindingChange>)> {
+    if !tx.capabilities().findings {
+        return Ok((Vec::new(), Vec::new()));
+    }
+
+    let service = tx.capabilities().service.clone();
+    let mut found = named(tx, &[service], &[], &[saga_id.to_owned()]).await?;
+
+    // Two kinds of saga may have the same ids.
+    found.retain(|finding| finding.saga.as_deref().is_none_or(|name| name == saga));
+    let ids: Vec<Uuid> = found.iter().map(|finding| finding.finding_id).collect();
+    let changes = changes(tx, &ids).await?;
+    Ok((found, changes))
+}
+
+/// How the last check of an invariant went.
+#[derive(Clone, Debug, FromRow)]
+pub struct LastCheck {
+    pub invariant: String,
+    pub checked_at: Instant,
+    /// `holds`, `violated` or `unknown`.
+    pub verdict: String,
+    /// How many keys violated it.
+    pub violations: i64,
+    /// Why the verdict is unknown.
+    pub error: Option<String>,
+    /// When a check last found that it holds.
+    pub held_at: Option<Instant>,
+    /// The number of open findings.
+    pub open: i64,
+    /// The number of open findings that are critical.
+    pub critical: i64,
+}
+
+/// The latest recorded check of each of the service's invariants.
+pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
+    if !tx.capabilities().findings {
+        return Ok(Vec::new());
+    }
+    const DOING: &str = "read the last checks";
+    let [checks] = tx.batch(DOING, [ask_last_checks(tx)]).await?;
+    read(DOING, &checks)
+}
+
+/// The query of [`last_checks`], for prefetching.
+pub fn ask_last_checks(tx: &ReadTx<'_>) -> Statement {
+    if !tx.capabilities().findings {
+        return statement(NOTHING);
+    }
+    statement(LAST_CHECKS).bind(tx.service())
+}
+
+/// Locks findings and returns the ids that exist.
+pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+    tx.ids("lock the findings", statement(LOCK).bind(ids.to_vec()))
+        .await
+}
+
+/// Records the findings' before-images, then resolves those that are open and unchanged. Returns
+/// the resolved ids.
+pub async fn resolve(
+    tx: &mut AuditedTx<'_>,
+    items: &[(i32, &Finding)],
+    evidence: &str,
+) -> Result<BTreeSet<Uuid>> {
+    let ids: Vec<Uuid> = items
+        .iter()
+        .map(|(_, finding)| finding.finding_id)
+        .collect();
+    let before = statement(RECORD_BEFORE)
+        .bind(tx.operation_id())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, _)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
+        .bind(ids.clone());
+
+    let recorded = tx
+        .execute("save the findings' previous state", before)
+        .await?;
+    if recorded != items.len() as u64 {
+        return Err(Error::bug("a locked finding no longer exists"));
+    }
+
+    let resolve = statement(RESOLVE)
+        .bind(tx.operation_id())
+        .bind(evidence.to_owned())
+        .bind(ids)
+        .bind(
+            items
+                .iter()
+                .map(|(_, finding)| finding.digest.clone())
+                .collect::<Vec<_>>(),
+        );
+
+    tx.ids("resolve the findings", resolve).await
+}
+
+/// Drops the violations whose findings a person has resolved.
+pub fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
+    let settled = |key: &str| {
+        recorded
+            .iter()
+            .any(|one| one.key == key && one.state == "resolved")
+    };
+    found.into_iter().filter(|one| !settled(&one.key)).collect()
+}

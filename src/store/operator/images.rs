@@ -1,0 +1,80 @@
+//! Records rows as they were before a change. They are copied inside the database.
+
+use uuid::Uuid;
+
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    INBOX = [include_str!("images/inbox.sql")], needs: ["wh_inbox_state"], tables: ["wh_inbox"];
+    WORK_ROWS = [include_str!("images/work_rows.sql")],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
+
+    // Records complete dead letters as the before-images of items.
+    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came
+    // from (null: as stored)
+    DEAD_LETTERS = ["
+        INSERT INTO whizbang_operator.items
+            (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
+        SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table), d.source_id,
+               d.dead_letter_id,
+               coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)),
+               to_jsonb(d)
+        FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
+        JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
+        needs: ["wh_dead_letters"];
+}
+
+/// Records the complete rows as the before-images of items `ordinals`.
+pub async fn of_work_rows(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ordinals: &[i32],
+    ids: &[Uuid],
+) -> Result<()> {
+    let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
+    let sql = if halves { INBOX } else { WORK_ROWS };
+    let record = statement(sql)
+        .on(table.wh_name())
+        .bind(tx.operation_id())
+        .bind(ordinals.to_vec())
+        .bind(ids.to_vec());
+
+    tx.execute("save the rows' previous state", record.bind(table.name()))
+        .await
+        .map(drop)
+}
+
+/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a
+/// source table name.
+pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
+    let record = statement(DEAD_LETTERS)
+        .bind(tx.operation_id())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, ..)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
+        .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(.., table)| known_name(table))
+                .collect::<Vec<_>>(),
+        );
+
+    tx.execute("save the dead letters' previous state", record)
+        .await
+        .map(drop)
+}
+
+/// Our own copy of a table's name, which saves the round trip of binding it.
+fn known_name(table: &str) -> Option<&'static str> {
+    SourceTable::ALL
+        .into_iter()
+        .map(SourceTable::name)
+        .find(|name| *name == table)
+}

@@ -1,0 +1,498 @@
+//! Reads and applies the migrations of our own schema and of the stand-alone Whizbang schema.
+//!
+//! A run is one transaction: the lock, the schemas, every migration, the bookkeeping and the audit
+//! record.
+
+mod plan;
+mod stand_alone;
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use sqlx::migrate::{MigrateError, Migrator};
+use sqlx::postgres::PgConnection;
+use sqlx::{Connection, FromRow};
+
+use super::audited::{Settled, commit_failure};
+use super::operations;
+use crate::base::instant::Instant;
+use crate::domain::change::{ItemResult, Outcome};
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::depth::Bounds;
+use crate::store::postgres::failure::failure;
+use crate::store::postgres::prefetch::Answers;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::session::{self, Store};
+use crate::store::postgres::statement::{bare, statement};
+use crate::store::service::read::PROBE;
+use crate::store::service::schema::whizbang_schema::{self, Shape};
+
+pub use plan::script;
+pub use stand_alone::{StandAlone, Task, stand_alone};
+
+queries! {
+    FOUND = [include_str!("found.sql")];
+
+    // The migrations that were applied, in their order.
+    APPLIED = ["
+        SELECT version, description, success, checksum, installed_on
+        FROM whizbang_operator._sqlx_migrations
+        ORDER BY version"];
+
+    LOCK = [include_str!("lock.sql")];
+    CREATE_SCHEMA = [include_str!("create_schema.sql")];
+
+    // Makes the migrations and their bookkeeping go into our schema. pg_temp comes last, so that a
+    // function that keeps this path never finds a caller's temporary table first.
+    ENTER = ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
+
+    // Stores the name of the stand-alone schema for create_service.sql and enter_service.sql.
+    // $1 schema
+    CHOOSE_SERVICE = ["SELECT set_config('whizbang.schema', $1, true)"];
+
+    // Creates the schema that choose_service.sql named. A DO block takes no parameters.
+    CREATE_SERVICE = ["
+        DO $$
+        BEGIN
+            EXECUTE format('CREATE SCHEMA IF NOT EXISTS %I', current_setting('whizbang.schema'));
+        END $$"];
+
+    // Makes sure that the stand-alone tables go into the schema that choose_service.sql named.
+    ENTER_SERVICE = ["
+        SELECT set_config('search_path', quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum State {
+    /// Applied, with the same text as this program has.
+    Applied,
+    Pending,
+    /// Applied, but with a different text.
+    Changed,
+    /// Applied by a newer program.
+    Unknown,
+}
+
+impl State {
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// A migration of our own schema.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Migration {
+    pub version: i64,
+    pub description: String,
+    pub state: State,
+    pub applied_at: Option<Instant>,
+}
+
+/// The migration state of a database.
+#[derive(Clone, Debug, Default)]
+pub struct Status {
+    /// Whether schema `whizbang_operator` is there.
+    pub schema_exists: bool,
+    /// All migrations that whizbang or the database has, in their order.
+    pub migrations: Vec<Migration>,
+    /// Every Whizbang table of the database, with its schema, quoted.
+    pub whizbang_tables: Vec<String>,
+}
+
+impl Status {
+    pub fn pending(&self) -> impl Iterator<Item = &Migration> {
+        self.migrations
+            .iter()
+            .filter(|migration| migration.state == State::Pending)
+    }
+
+    /// Fails with schema (7) if a newer program migrated the database or a migration was edited.
+    pub fn require_known(&self) -> Result<()> {
+        let first = |state| {
+            self.migrations
+                .iter()
+                .find(|migration| migration.state == state)
+        };
+
+        if let Some(unknown) = first(State::Unknown) {
+            return Err(Error::schema(format!(
+                "migration {} of schema whizbang_operator was applied by a newer version of \
+                 whizbang",
+                unknown.version
+            ))
+            .hint("upgrade whizbang"));
+        }
+
+        if let Some(changed) = first(State::Changed) {
+            return Err(Error::schema(format!(
+                "migration {} of schema whizbang_operator differs from the one in this version of \
+                 whizbang",
+                changed.version
+            ))
+            .hint(
+                "use the whizbang version that applied it, or find out who edited the migration",
+            ));
+        }
+
+        Ok(())
+    }
+}
+
+/// The migrations of our schema. sqlx's session lock is off because we take a transaction lock
+/// ourselves.
+fn operator() -> Migrator {
+    let mut migrator = sqlx::migrate!("migrations/operator");
+    migrator.set_locking(false);
+    migrator
+}
+
+pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
+    let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
+    let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
+    if found.bookkeeping_exists {
+        let rows: Vec<Applied> = tx
+            .rows("read the applied migrations", statement(APPLIED))
+            .await?;
+        applied = rows.into_iter().map(|row| (row.version, row)).collect();
+    }
+
+    let mut migrations: Vec<Migration> = operator()
+        .iter()
+        .map(|migration| {
+            let applied = applied.remove(&migration.version);
+            let state = match &applied {
+                None => State::Pending,
+                Some(applied) if applied.success && applied.checksum == *migration.checksum => {
+                    State::Applied
+                }
+                Some(_) => State::Changed,
+            };
+
+            Migration {
+                version: migration.version,
+                description: migration.description.to_string(),
+                state,
+                applied_at: applied.map(|applied| applied.installed_on),
+            }
+        })
+        .collect();
+
+    migrations.extend(applied.into_values().map(|applied| Migration {
+        version: applied.version,
+        description: applied.description,
+        state: State::Unknown,
+        applied_at: Some(applied.installed_on),
+    }));
+
+    migrations.sort_by_key(|migration| migration.version);
+    Ok(Status {
+        schema_exists: found.schema_exists,
+        migrations,
+        whizbang_tables: found.whizbang_tables,
+    })
+}
+
+#[derive(FromRow)]
+struct ExistingSchemas {
+    schema_exists: bool,
+    bookkeeping_exists: bool,
+    whizbang_tables: Vec<String>,
+}
+
+#[derive(FromRow)]
+struct Applied {
+    version: i64,
+    description: String,
+    success: bool,
+    checksum: Vec<u8>,
+    installed_on: Instant,
+}
+
+/// Applies our pending migrations in one transaction, without an audit record. This is for
+/// databases that are not in use yet. Operators use [`Store::migrate`].
+pub async fn apply(connection: &mut PgConnection) -> Result<()> {
+    let doing = "create schema whizbang_operator";
+    let mut transaction = connection
+        .begin()
+        .await
+        .map_err(|error| failure(doing, error))?;
+    lock(&mut transaction).await?;
+    create_operator(&mut transaction, false).await?;
+
+    transaction
+        .commit()
+        .await
+        .map_err(|error| failure(doing, error))
+}
+
+/// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
+pub async fn apply_whizbang(connection: &mut PgConnection, shape: Shape) -> Result<()> {
+    apply_files(connection, None, shape).await
+}
+
+async fn apply_files(connection: &mut PgConnection, from: Option<Shape>, to: Shape) -> Result<()> {
+    for (name, sql) in whizbang_schema::files_between(from, to) {
+        sqlx::raw_sql(sql)
+            .execute(&mut *connection)
+            .await
+            .map_err(|error| failure(&format!("apply {name}"), error))?;
+    }
+    Ok(())
+}
+
+async fn run(connection: &mut PgConnection, doing: &str, sql: Query) -> Result<()> {
+    sqlx::raw_sql(sqlx::AssertSqlSafe(sql.text()))
+        .execute(connection)
+        .await
+        .map(drop)
+        .map_err(|error| failure(doing, error))
+}
+
+async fn lock(connection: &mut PgConnection) -> Result<()> {
+    run(connection, "wait for another `migrate run`", LOCK).await
+}
+
+/// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions
+/// become savepoints.
+async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> Result<()> {
+    let doing = "create schema whizbang_operator";
+    if !schema_exists {
+        // Even IF NOT EXISTS requires the privilege to create the schema.
+        run(connection, doing, CREATE_SCHEMA).await?;
+    }
+
+    run(connection, doing, ENTER).await?;
+    operator()
+        .run_direct(None, connection, false)
+        .await
+        .map_err(migration_failure)
+}
+
+/// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's
+/// transaction.
+async fn make_whizbang(
+    connection: &mut PgConnection,
+    schema: &str,
+    from: Option<Shape>,
+) -> Result<()> {
+    let doing = format!("create schema {schema}");
+    bare(CHOOSE_SERVICE)
+        .bind(schema.to_owned())
+        .execute(&mut *connection)
+        .await
+        .map_err(|error| failure(&doing, error))?;
+
+    if from.is_none() && schema != "public" {
+        run(connection, &doing, CREATE_SERVICE).await?;
+    }
+
+    run(connection, &doing, ENTER_SERVICE).await?;
+    apply_files(connection, from, Shape::NEWEST).await
+}
+
+fn migration_failure(error: MigrateError) -> Error {
+    match error {
+        MigrateError::ExecuteMigration(error, version) => {
+            failure(&format!("apply migration {version}"), error)
+        }
+        MigrateError::Execute(error) => failure("apply the migrations", error),
+        other => Error::schema("could not migrate schema whizbang_operator")
+            .hint(format!("run {}", command!("migrate status")))
+            .because(other),
+    }
+}
+
+impl Store {
+    /// Atomically applies and records our pending migrations and, if `with_service`, those of a
+    /// stand-alone Whizbang schema. Returns one outcome per pending migration, after that of the
+    /// stand-alone schema if there is one.
+    ///
+    /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if
+    /// another run outlasts the lock timeout.
+    pub async fn migrate(&mut self, request: &Request, with_service: bool) -> Result<Settled> {
+        let limits = self.limits();
+        let progress = self.progress();
+        let service = self.scope().single().ok().flatten().map(str::to_owned);
+        let service = service.as_deref();
+        let search_path = &self.target().search_path.clone();
+        let wanted = session::Wanted {
+            schema: service,
+            search_path,
+        };
+        self.require_full_view()?;
+
+        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
+        self.read_bare(async |_| Ok(())).await?;
+        let connection = self.connection().await?;
+        let begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
+        let begun = connection.begin_with(begin).await;
+        let mut transaction = begun.map_err(|error| failure("begin a transaction", error))?;
+        let (now, backend, capabilities) =
+            session::learn(&mut transaction, "", PROBE, wanted).await?;
+        progress.opened(backend);
+        progress.changing(request.operation_id);
+        lock(&mut transaction).await?;
+
+        let queue = session::settings(&capabilities, limits);
+        let mut tx = ReadTx {
+            bounds: Bounds::default(),
+            denied: Default::default(),
+            queue,
+            connection: &mut transaction,
+            capabilities,
+            fit: PROBE.fit,
+            now,
+            answers: Answers::default(),
+            broken: false,
+        };
+        tx.flush("begin a transaction").await?;
+
+        let status = status(&mut tx).await?;
+        status.require_known()?;
+        let stand_alone = if with_service {
+            Some(stand_alone(&mut tx, service, &status).await?)
+        } else {
+            None
+        };
+        let outcomes = migrate_in(&mut transaction, &status, stand_alone.as_ref())
+            .await
+            .map_err(hint_at_dba)?;
+        let settled = Settled {
+            operation_id: request.operation_id,
+            outcomes,
+        };
+        let refused = settled.tally().done == 0;
+        let nowhere_to_record = refused && status.pending().next().is_some();
+
+        if settled.outcomes.is_empty() || nowhere_to_record {
+            let ended = transaction
+                .rollback()
+                .await
+                .map_err(|error| failure("end the transaction", error));
+            progress.closed();
+            return ended.map(|()| settled);
+        }
+
+        let service = stand_alone
+            .as_ref()
+            .map(|made| made.schema.as_str())
+            .or(service);
+        let (now, _, capabilities) = session::learn(
+            &mut transaction,
+            "",
+            PROBE,
+            session::Wanted {
+                schema: service,
+                search_path,
+            },
+        )
+        .await?;
+        let queue = session::settings(&capabilities, limits);
+        let mut read = ReadTx {
+            bounds: Bounds::default(),
+            denied: Default::default(),
+            queue,
+            connection: &mut transaction,
+            capabilities,
+            fit: PROBE.fit,
+            now,
+            answers: Answers::default(),
+            broken: false,
+        };
+        read.flush("begin a transaction").await?;
+
+        let mut tx = AuditedTx::of(read, request, Mode::Apply);
+        operations::start(&mut tx, request).await?;
+        let state = if refused { "refused" } else { "settled" };
+        operations::settle(&mut tx, &settled.outcomes, state, None).await?;
+
+        let xid = operations::transaction_id(&mut tx).await?;
+        operations::append_audit(&mut tx).await?;
+        progress.committing();
+
+        if let Err(error) = transaction.commit().await {
+            let (error, in_doubt) = commit_failure(error);
+            return Err(if in_doubt {
+                self.explain_lost_commit(request, error, &xid).await
+            } else {
+                error
+            });
+        }
+
+        progress.closed();
+        Ok(settled)
+    }
+}
+
+async fn migrate_in(
+    connection: &mut PgConnection,
+    status: &Status,
+    stand_alone: Option<&StandAlone>,
+) -> Result<Vec<Outcome>> {
+    let refused = stand_alone.is_some_and(StandAlone::is_refused);
+    if let Some(StandAlone { schema, task }) = stand_alone {
+        match task {
+            Task::Create => make_whizbang(connection, schema, None).await?,
+            Task::TakeOver(from) => make_whizbang(connection, schema, Some(*from)).await?,
+            Task::Nothing | Task::Refuse { .. } => {}
+        }
+    }
+
+    let mut outcomes: Vec<Outcome> = stand_alone
+        .and_then(|made| made.outcome(true))
+        .into_iter()
+        .collect();
+    let pending: Vec<&Migration> = status.pending().collect();
+    if !refused && !pending.is_empty() {
+        create_operator(connection, status.schema_exists).await?;
+    }
+
+    outcomes.extend(pending.into_iter().map(|migration| {
+        let applied = done(item_name(migration), "applied");
+        if refused {
+            Outcome {
+                result: ItemResult::Skipped,
+                code: Some("stand-alone-refused".to_owned()),
+                message: "not applied, because --stand-alone was refused".to_owned(),
+                ..applied
+            }
+        } else {
+            applied
+        }
+    }));
+
+    Ok(outcomes)
+}
+
+/// The migration's name in the report.
+pub fn item_name(migration: &Migration) -> String {
+    format!("{:04} {}", migration.version, migration.description)
+}
+
+fn done(named: String, message: &str) -> Outcome {
+    Outcome {
+        named,
+        target: None,
+        result: ItemResult::Done,
+        code: None,
+        message: message.to_owned(),
+        warnings: Vec::new(),
+        after: Value::Null,
+    }
+}
+
+fn hint_at_dba(error: Error) -> Error {
+    match error.status() {
+        ExitStatus::Forbidden => {
+            let plan = command!("migrate plan");
+            error.hint(format!(
+                "give a DBA the output of {plan}, which needs no privileges"
+            ))
+        }
+        _ => error,
+    }
+}

@@ -1,0 +1,383 @@
+//! Writes operation records and the audit chain.
+
+use serde_json::Value;
+use sqlx::FromRow;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::domain::change::{ItemResult, Outcome, Tally, Target};
+use crate::error::{Error, ExitStatus, Result};
+use crate::store::postgres::change::{AuditedTx, Request};
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // Starts the record of an operation.
+    START = ["
+        INSERT INTO whizbang_operator.operations (
+            operation_id, parent_id, action, service, actor, os_user, host, reason, ticket, selection, parameters, argv,
+            tool_version, era, environment
+        ) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"];
+
+    // Ends an operation that has no chunks. It is a separate statement because items cannot be
+    // added afterwards. $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)  $5..
+    // totals: matched, done, skipped, failed, pending
+    SETTLE = ["
+        UPDATE whizbang_operator.operations AS o SET
+            state = $2, settled_at = clock_timestamp(), error = $3, parameters = coalesce($4, o.parameters),
+            matched = $5, done = $6, skipped = $7, failed = $8, pending = $9
+        WHERE o.operation_id = $1"];
+
+    SETTLE_ITEMS = [include_str!("operations/settle_items.sql")];
+    RECORD_DONE = [include_str!("operations/record_done.sql")], needs: ["wh_dead_letters"];
+
+    // Appends an operation's record to the audit chain.
+    // $1 operation
+    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit($1) AS sequence"];
+
+    // The id of the current transaction.
+    TRANSACTION_ID = ["SELECT pg_current_xact_id()::text AS xid"];
+
+    // Whether a transaction committed, aborted or is still running.
+    // $1 transaction id
+    TRANSACTION_STATUS = ["SELECT pg_xact_status($1::xid8) AS status"];
+}
+
+const TOTALS: &str = "record the totals";
+const LEARN_ID: &str = "get the transaction id";
+
+impl AuditedTx<'_> {
+    /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit
+    /// chain.
+    pub(super) async fn learn_xid(&mut self) -> Result<()> {
+        self.xid = Some(transaction_id(self).await?);
+        Ok(())
+    }
+}
+
+pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -> Result<()> {
+    let service = tx.capabilities().service.clone();
+    // A migration may find no service.
+    let era = if service.is_empty() {
+        ""
+    } else {
+        tx.capabilities().era()
+    };
+    let start = statement(START)
+        .bind(request.operation_id)
+        .bind(request.actor.within)
+        .bind(request.action.name())
+        .bind(service)
+        .bind(request.actor.name.clone())
+        .bind(request.actor.os_user.clone())
+        .bind(request.actor.host.clone())
+        .bind(request.reason.clone())
+        .bind(request.ticket.clone())
+        .bind(Json(request.selection.clone()))
+        .bind(Json(request.parameters.clone()))
+        .bind(request.argv.clone())
+        .bind(env!("CARGO_PKG_VERSION"))
+        .bind(era)
+        .bind(request.actor.environment.clone());
+
+    tx.execute("start recording the change", start)
+        .await
+        .map_err(|error| audit_failure(tx, error))?;
+    tx.parameters_recorded = *tx.parameters() == request.parameters;
+    Ok(())
+}
+
+/// Records the outcomes, totals and audit link of an operation that ran entirely in this
+/// transaction.
+pub(super) async fn conclude(
+    tx: &mut AuditedTx<'_>,
+    ordinals: &[i32],
+    outcomes: &[Outcome],
+) -> Result<()> {
+    let tally = Tally::of(outcomes);
+    let state = if tally.done + tally.pending == 0 {
+        "refused"
+    } else {
+        "settled"
+    };
+    settle_items(tx, ordinals, outcomes).await?;
+
+    let totals = totals(tx, tally, state, None);
+    if tx.is_dry_run() {
+        return write(tx, totals).await;
+    }
+
+    append_after(tx, totals.doing(TOTALS), link(tx)).await
+}
+
+/// Writes the outcomes of all items, the totals and the resolved options.
+pub(in crate::store) async fn settle(
+    tx: &mut AuditedTx<'_>,
+    outcomes: &[Outcome],
+    state: &'static str,
+    error: Option<&str>,
+) -> Result<()> {
+    settle_items(tx, &places(outcomes), outcomes).await?;
+    write(tx, totals(tx, Tally::of(outcomes), state, error)).await
+}
+
+/// The ordinals of items that were named explicitly.
+pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
+    (0..).take(outcomes.len()).collect()
+}
+
+fn totals(tx: &AuditedTx<'_>, tally: Tally, state: &'static str, error: Option<&str>) -> Statement {
+    let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
+    statement(SETTLE)
+        .bind(tx.operation_id())
+        .bind(state)
+        .bind(error.map(str::to_owned))
+        .bind((!tx.parameters_recorded).then(|| Json(tx.parameters().clone())))
+        .bind(count(tally.matched()))
+        .bind(count(tally.done))
+        .bind(count(tally.skipped))
+        .bind(count(tally.failed))
+        .bind(count(tally.pending))
+}
+
+async fn write(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
+    tx.execute(TOTALS, totals)
+        .await
+        .map(drop)
+        .map_err(|error| audit_failure(tx, error))
+}
+
+#[derive(Clone, Copy, Debug, Default, FromRow)]
+pub(super) struct Totals {
+    pub done: i64,
+    pub skipped: i64,
+    pub failed: i64,
+    pub pending: i64,
+}
+
+impl Totals {
+    pub(super) fn tally(&self) -> Tally {
+        let count = |count: i64| u64::try_from(count).unwrap_or_default();
+        Tally {
+            done: count(self.done),
+            skipped: count(self.skipped),
+            failed: count(self.failed),
+            pending: count(self.pending),
+        }
+    }
+}
+
+/// Writes the outcomes of items, skipping those that are already fully recorded.
+pub(super) async fn settle_items(
+    tx: &mut AuditedTx<'_>,
+    ordinals: &[i32],
+    outcomes: &[Outcome],
+) -> Result<()> {
+    let all = ordinals.iter().copied().zip(outcomes);
+    let items: Vec<(i32, &Outcome)> = all
+        .filter(|(ordinal, _)| !tx.is_recorded(*ordinal))
+        .collect();
+    if items.is_empty() {
+        return Ok(());
+    }
+
+    let target = |pick: fn(&Target) -> Option<Uuid>| -> Vec<Option<Uuid>> {
+        items
+            .iter()
+            .map(|(_, outcome)| outcome.target.as_ref().and_then(pick))
+            .collect()
+    };
+
+    let table = |(_, outcome): &(i32, &Outcome)| {
+        outcome
+            .target
+            .as_ref()
+            .map(|target| target.source_table.clone())
+    };
+
+    let settle = statement(SETTLE_ITEMS)
+        .bind(tx.operation_id())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, _)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.named.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(items.iter().map(table).collect::<Vec<_>>())
+        .bind(target(|target| Some(target.message_id)))
+        .bind(target(|target| target.dead_letter_id))
+        .bind(target(|target| target.stream_id))
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.result.name().to_owned())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.code.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|(_, outcome)| outcome.message.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|&(_, outcome)| Json(&outcome.after))
+                .collect::<Vec<Json<&Value>>>(),
+        )
+        .bind(tx.chunk());
+
+    tx.execute("record the results", settle)
+        .await
+        .map(drop)
+        .map_err(|error| audit_failure(tx, error))
+}
+
+/// Fully records done items, with their dead letters as before-images. Call this before changing
+/// the dead letters. A missing one is a bug (70).
+pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
+    let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
+        outcome
+            .target
+            .as_ref()
+            .map(|target| target.source_table.clone())
+    };
+
+    let record = statement(RECORD_DONE)
+        .bind(tx.operation_id())
+        .bind(
+            items
+                .iter()
+                .map(|(ordinal, ..)| *ordinal)
+                .collect::<Vec<_>>(),
+        )
+        .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(.., outcome)| outcome.named.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(items.iter().map(table).collect::<Vec<_>>())
+        .bind(
+            items
+                .iter()
+                .map(|(.., outcome)| outcome.message.clone())
+                .collect::<Vec<_>>(),
+        )
+        .bind(
+            items
+                .iter()
+                .map(|&(.., outcome)| Json(&outcome.after))
+                .collect::<Vec<Json<&Value>>>(),
+        )
+        .bind(tx.chunk());
+
+    let recorded = tx
+        .execute("record the results", record)
+        .await
+        .map_err(|error| audit_failure(tx, error))?;
+
+    if recorded != items.len() as u64 {
+        return Err(Error::bug(
+            "a completed item's dead letter no longer exists",
+        ));
+    }
+
+    tx.mark_recorded(items.iter().map(|(ordinal, ..)| *ordinal));
+    Ok(())
+}
+
+/// Ends an operation that was committed as running, with its audit record.
+pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) -> Result<()> {
+    let failed = outcomes
+        .iter()
+        .any(|outcome| outcome.result == ItemResult::Failed);
+    settle(
+        tx,
+        outcomes,
+        if failed { "failed" } else { "settled" },
+        None,
+    )
+    .await?;
+    append_audit(tx).await
+}
+
+/// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
+pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()> {
+    append_after(tx, statement(NOTHING), link(tx)).await
+}
+
+fn link(tx: &AuditedTx<'_>) -> Statement {
+    statement(APPEND_AUDIT).bind(tx.operation_id())
+}
+
+/// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to
+/// the audit chain.
+async fn append_after(
+    tx: &mut AuditedTx<'_>,
+    last_write: Statement,
+    link: Statement,
+) -> Result<()> {
+    let id = statement(TRANSACTION_ID).doing(LEARN_ID);
+    let written = tx
+        .batch("write the audit record", [last_write, id, link])
+        .await;
+    let [_, id, _] = written.map_err(|error| audit_failure(tx, error))?;
+    tx.xid = read::<Transaction>(LEARN_ID, &id)?
+        .pop()
+        .map(|transaction| transaction.xid);
+    Ok(())
+}
+
+#[derive(FromRow)]
+struct Transaction {
+    xid: String,
+}
+
+/// The id to pass to [`transaction_status`].
+pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
+    let current = statement(TRANSACTION_ID);
+    let transaction: Transaction = tx.row(LEARN_ID, current).await?;
+    Ok(transaction.xid)
+}
+
+#[derive(FromRow)]
+struct TransactionStatus {
+    status: Option<String>,
+}
+
+/// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the
+/// transaction.
+pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
+    let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
+    let fate: TransactionStatus = tx
+        .row("determine the outcome of the change", status)
+        .await?;
+    Ok(fate.status)
+}
+
+/// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.
+pub(super) fn audit_failure(tx: &AuditedTx<'_>, error: Error) -> Error {
+    match error.status() {
+        ExitStatus::Failed | ExitStatus::Bug => Error::new(
+            ExitStatus::Audit,
+            format!("the audit record could not be written; {}", tx.lost()),
+        )
+        .because(error),
+        _ => error,
+    }
+}

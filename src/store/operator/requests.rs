@@ -1,0 +1,283 @@
+//! Requests and runners (migration 15). None of this is in the audit log, which records the
+//! operations that result.
+
+use std::time::Duration;
+
+use sqlx::FromRow;
+use sqlx::postgres::PgRow;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::base::text::counted;
+use crate::domain::request::{Reply, Submission};
+use crate::error::Result;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    POLL = [include_str!("requests/poll.sql")];
+
+    // $1 service  $2 command
+    SUBMIT = ["SELECT whizbang_operator.submit_request($1, $2)"];
+
+    // $1 request
+    CANCEL = ["SELECT whizbang_operator.cancel_request($1)"];
+
+    // $1 operation
+    ABANDON = ["SELECT whizbang_operator.abandon_request($1)"];
+
+    // Stores the reply, unless the request was cancelled or taken over.
+    // $1 request  $2 runner  $3 reply
+    FINISH = ["
+        UPDATE whizbang_operator.requests AS q SET state = 'finished', command = NULL, outcome = $3
+        WHERE q.request_id = $1 AND q.runner_id = $2 AND q.state = 'running'
+        RETURNING q.request_id"];
+
+    // $1 runner
+    RETIRE = ["UPDATE whizbang_operator.runners AS r SET expected_until = now() WHERE r.runner_id = $1 RETURNING r.runner_id"];
+
+    // Forgets old requests and runners. The runner that calls this has just registered, so one
+    // always remains. It also replaces the earlier runs from cron, which counted as alive until
+    // their next run. $1 service
+    FORGET = ["
+        WITH superseded AS (
+            UPDATE whizbang_operator.runners AS r SET expected_until = now()
+            WHERE r.service = $1 AND r.seen_at < now() - interval '10 seconds' AND r.expected_until > now()
+        ), forgotten AS (
+            DELETE FROM whizbang_operator.requests AS q
+            WHERE q.service = $1 AND q.state NOT IN ('waiting', 'running') AND q.submitted_at < now() - interval '7 days'
+        )
+        DELETE FROM whizbang_operator.runners AS r WHERE r.service = $1 AND r.expected_until < now() - interval '1 hour'
+        RETURNING r.runner_id"];
+
+    // A service's runners, and the requests that none has started although it had a few seconds.
+    // $1 service
+    RUNNERS = ["
+        SELECT count(*) FILTER (WHERE r.expected_until > now()) AS alive, max(r.seen_at) AS seen_at,
+               (array_agg(r.environment ORDER BY r.seen_at DESC))[1] AS environment,
+               (SELECT count(*) FROM whizbang_operator.requests AS q
+                WHERE q.service = $1 AND q.state = 'waiting' AND q.submitted_at < now() - interval '5 seconds' AND q.expires_at > now()
+               ) AS waiting
+        FROM whizbang_operator.runners AS r
+        WHERE r.service = $1"];
+
+    // $1 request
+    STATUS = ["
+        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue, q.is_abandoned, q.outcome
+        FROM whizbang_operator.requests AS q
+        WHERE q.request_id = $1"];
+}
+
+#[derive(Clone, Debug, Default, FromRow)]
+pub struct Runners {
+    pub alive: i64,
+    /// `None` if no runner has ever registered.
+    pub seen_at: Option<Instant>,
+    /// That of the runner which was seen last.
+    pub environment: Option<String>,
+    pub waiting: i64,
+}
+
+impl Runners {
+    /// `2 runners are alive, 1 request is waiting`.
+    pub fn sentence(&self, now: Instant) -> String {
+        let runners = match (self.alive, self.seen_at) {
+            (_, None) => "no runner has registered".to_owned(),
+            (0, Some(at)) => format!("no runner is alive (last seen {})", at.ago(now)),
+            (alive, _) => counted(alive, "runner is alive", "runners are alive"),
+        };
+
+        match self.waiting {
+            0 => runners,
+            waiting => {
+                format!(
+                    "{runners}, {}",
+                    counted(waiting, "request is waiting", "requests are waiting")
+                )
+            }
+        }
+    }
+}
+
+#[derive(FromRow)]
+pub struct Status {
+    /// `waiting`, `running`, `finished`, `cancelled` or `expired`.
+    pub state: String,
+    /// Whether it is still waiting after its expiry time.
+    pub is_overdue: bool,
+    /// Whether it ends with its current runner.
+    pub is_abandoned: bool,
+    pub outcome: Option<Json<Reply>>,
+}
+
+impl Status {
+    /// Why the request has no operation.
+    pub fn describe(&self) -> String {
+        let error = self.outcome.as_ref().and_then(|reply| reply.error.clone());
+        match self.state.as_str() {
+            "waiting" if !self.is_overdue => "it is waiting for a runner".to_owned(),
+            "waiting" | "expired" => "it expired".to_owned(),
+            "running" => "a runner is starting it".to_owned(),
+            "cancelled" => "it was cancelled".to_owned(),
+            _ => error.unwrap_or_else(|| "it had nothing to change".to_owned()),
+        }
+    }
+}
+
+pub struct Runner {
+    pub id: Uuid,
+    pub service: String,
+    pub host: String,
+    pub environment: Option<String>,
+    /// How long it counts as alive after each heartbeat.
+    pub lifetime: Duration,
+}
+
+/// A request that a runner has claimed.
+#[derive(FromRow)]
+pub struct Claimed {
+    pub request_id: Uuid,
+    /// The operation that it starts or continues.
+    pub operation_id: Uuid,
+    pub database_role: String,
+    /// Including this one.
+    pub attempts: i32,
+    /// Any JSON at all, so it is parsed later.
+    pub command: String,
+}
+
+/// The query of [`runners`], for prefetching.
+pub fn ask_runners(tx: &ReadTx<'_>) -> Statement {
+    if tx.capabilities().requests_readable {
+        statement(RUNNERS).bind(tx.service())
+    } else {
+        statement(NOTHING)
+    }
+}
+
+/// Finds no runners if the schema is too old to have any.
+pub async fn runners(tx: &mut ReadTx<'_>) -> Result<Runners> {
+    let ask = ask_runners(tx);
+    Ok(tx
+        .optional("look for runners", ask)
+        .await?
+        .unwrap_or_default())
+}
+
+pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Status>> {
+    if !tx.capabilities().requests_readable {
+        return Ok(None);
+    }
+    tx.optional("read the request", statement(STATUS).bind(request))
+        .await
+}
+
+impl Store {
+    /// Returns the request's id, or `None` if no runner is alive.
+    pub async fn submit_request(
+        &mut self,
+        service: &str,
+        submission: Submission,
+    ) -> Result<Option<Uuid>> {
+        let submit = statement(SUBMIT)
+            .bind(service.to_owned())
+            .bind(Json(submission));
+        Ok(self
+            .unaudited::<(Option<Uuid>,)>("submit the request", submit)
+            .await?
+            .pop()
+            .and_then(|(id,)| id))
+    }
+
+    /// Returns true if the request has changed nothing, and now never will.
+    pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
+        Ok(self
+            .unaudited::<(bool,)>("cancel the request", statement(CANCEL).bind(request))
+            .await?
+            == [(true,)])
+    }
+
+    /// Keeps runners from starting or taking over this role's requests for an operation. Returns
+    /// whether it had any.
+    pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
+        Ok(self
+            .unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation))
+            .await?
+            == [(true,)])
+    }
+
+    /// Renews the runner's heartbeat, and claims up to `room` requests besides those that it is
+    /// `running`.
+    pub async fn poll_requests(
+        &mut self,
+        runner: &Runner,
+        running: Vec<Uuid>,
+        room: usize,
+    ) -> Result<Vec<Claimed>> {
+        let poll = statement(POLL)
+            .bind(runner.id)
+            .bind(runner.service.clone())
+            .bind(runner.host.clone())
+            .bind(runner.environment.clone())
+            .bind(i32::try_from(runner.lifetime.as_secs()).unwrap_or(i32::MAX))
+            .bind(running)
+            .bind(i32::try_from(room).unwrap_or_default());
+
+        self.unaudited("poll for requests", poll).await
+    }
+
+    pub async fn finish_request(
+        &mut self,
+        request: Uuid,
+        runner: Uuid,
+        reply: Reply,
+    ) -> Result<()> {
+        let finish = statement(FINISH)
+            .bind(request)
+            .bind(runner)
+            .bind(Json(reply));
+        self.unaudited::<(Uuid,)>("store the reply", finish)
+            .await
+            .map(drop)
+    }
+
+    /// Marks a runner as stopped, so that another one takes over its requests at once.
+    pub async fn retire_runner(&mut self, runner: Uuid) -> Result<()> {
+        self.unaudited::<(Uuid,)>("sign off", statement(RETIRE).bind(runner))
+            .await
+            .map(drop)
+    }
+
+    pub async fn forget_old_requests(&mut self, service: &str) -> Result<()> {
+        self.unaudited::<(Uuid,)>(
+            "delete old requests",
+            statement(FORGET).bind(service.to_owned()),
+        )
+        .await
+        .map(drop)
+    }
+
+    /// Runs and commits one statement on those of our tables that are outside the audit log.
+    pub(super) async fn unaudited<T>(&mut self, doing: &str, statement: Statement) -> Result<Vec<T>>
+    where
+        T: for<'r> FromRow<'r, PgRow>,
+    {
+        let write = async {
+            let mut tx = self.begin(None, Access::Write).await?;
+            tx.capabilities().require_operator_schema()?;
+            let rows = tx.rows(doing, statement).await?;
+            tx.control(doing, "COMMIT").await.map(|()| rows)
+        };
+        let written = write.await;
+
+        match written {
+            Ok(_) => self.progress().closed(),
+            // The first error is the one to report.
+            Err(_) => drop(self.rollback().await),
+        }
+        written
+    }
+}

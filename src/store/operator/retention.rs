@@ -1,0 +1,175 @@
+//! Finds and prunes old row images. Operations, items, totals and the audit chain are kept.
+//!
+//! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images
+//! that an open operation needs are never pruned: see `record/retention/needed.sql`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    PARTS = [include_str!("retention/parts.sql")];
+    NEEDED = [include_str!("retention/needed.sql")];
+
+    // Prunes the row images of parts of operations.
+    // $1 the operation that prunes  $2 minimum seconds since the pruned operations ended
+    // $3 operations  $4 their chunks (one entry per part in both)
+    // $5 operations of items whose images stay  $6 their ordinals
+    PRUNE = ["
+        SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused
+        FROM whizbang_operator.prune_items($1, make_interval(secs => $2), $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
+
+    // How many of an operation's images were pruned, and the time and operation of the latest
+    // prune. $1 operation
+    PRUNED = ["
+        SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
+        FROM whizbang_operator.pruned AS p
+        WHERE p.operation_id = $1 AND p.images > 0
+        ORDER BY p.pruned_at DESC
+        LIMIT 1"];
+}
+
+/// A part of an operation: one chunk of it, or all that one transaction did.
+pub type PartKey = (Uuid, Option<i32>);
+
+/// A part of an operation that has images of rows.
+#[derive(Clone, Debug, FromRow)]
+pub struct Part {
+    pub operation_id: Uuid,
+    /// The chunk; `None` where one transaction did it all.
+    pub chunk: Option<i32>,
+    /// How many items have images.
+    pub images: i64,
+    /// Why all images must stay: `kept` (a purge that can still be restored) or `in-use` (by an
+    /// open undo or restore).
+    pub stays: Option<String>,
+}
+
+impl Part {
+    pub fn key(&self) -> PartKey {
+        (self.operation_id, self.chunk)
+    }
+}
+
+/// The result of pruning a part.
+#[derive(Clone, Debug, FromRow)]
+pub struct PrunedPart {
+    pub operation_id: Uuid,
+    /// How many items have lost their images.
+    pub images: i64,
+    /// How many items have kept their images.
+    pub kept: i64,
+    /// Why the part was skipped: `kept`, `in-use`, or `changed` if its items no longer match the
+    /// audit record.
+    pub refused: Option<String>,
+}
+
+/// A summary of the prunes that affected an operation.
+#[derive(Clone, Copy, Debug, FromRow)]
+pub struct Pruned {
+    /// The operation that pruned last.
+    pub pruned_by: Uuid,
+    pub pruned_at: Instant,
+    /// How many items have lost their images by now.
+    pub images: i64,
+}
+
+impl std::fmt::Display for Pruned {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self {
+            pruned_by,
+            pruned_at,
+            ..
+        } = self;
+
+        write!(
+            f,
+            "pruned on {} by operation {pruned_by}",
+            pruned_at.rfc3339()
+        )
+    }
+}
+
+/// The parts that still have images, from operations that ended at least `older_than` ago, oldest
+/// first.
+pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
+    tx.capabilities().require_approvals()?;
+    let service = tx.capabilities().service.clone();
+    let find = statement(PARTS)
+        .bind(service)
+        .bind(older_than.as_secs_f64());
+    tx.rows("find saved rows to prune", find).await
+}
+
+#[derive(FromRow)]
+struct NeededImage {
+    operation_id: Uuid,
+    chunk: Option<i32>,
+    ordinal: i32,
+}
+
+/// The ordinals of items whose images are still needed, because their messages are waiting or dead.
+pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
+    let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
+    let find = statement(NEEDED).bind(ids).bind(chunks);
+    let found: Vec<NeededImage> = tx
+        .rows("check which saved rows are still needed", find)
+        .await?;
+    let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
+    for item in found {
+        needed
+            .entry((item.operation_id, item.chunk))
+            .or_default()
+            .push(item.ordinal);
+    }
+    Ok(needed)
+}
+
+/// Prunes these parts, except for needed images, and appends the proof to the audit chain. This
+/// locks the chain until the transaction ends.
+pub async fn prune(
+    tx: &mut AuditedTx<'_>,
+    older_than: Duration,
+    parts: &[PartKey],
+) -> Result<Vec<PrunedPart>> {
+    let needed = needed(tx, parts).await?;
+    let keep = needed
+        .iter()
+        .flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
+    let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
+    let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
+    let prune = statement(PRUNE)
+        .bind(tx.operation_id())
+        .bind(older_than.as_secs_f64())
+        .bind(ids)
+        .bind(chunks)
+        .bind(keep_operations)
+        .bind(keep_ordinals);
+
+    tx.rows("prune the saved rows", prune).await
+}
+
+/// Returns `None` if nothing was pruned, or if our schema predates pruning.
+pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
+    tx.optional("check what was pruned", ask_pruned(tx, operation))
+        .await
+}
+
+/// The query behind [`pruned`], for prefetching.
+pub fn ask_pruned(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
+    statement(if tx.capabilities().operator_retention {
+        PRUNED
+    } else {
+        NOTHING
+    })
+    .bind(operation)
+}

@@ -1,0 +1,193 @@
+//! Reads what an operation did, in order to undo it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::writes::undo::{about, ordinals};
+
+queries! {
+    ITEMS = [include_str!("undo/items.sql")];
+    LAST_CHANGE = [
+        "SELECT last.id, last.is_older, (", include_str!("undo/unfinished.sql"), ") AS unfinished",
+        "FROM (SELECT) AS one LEFT JOIN (", include_str!("undo/last_change.sql"), ") AS last ON true"
+    ];
+    EVENTS_ADDED = [include_str!("undo/events_added.sql")];
+    REQUEUED_SINCE = [include_str!("undo/requeued_since.sql")];
+    REWINDS = [include_str!("undo/rewinds.sql")];
+}
+
+/// An item that an operation changed.
+#[derive(Clone, Debug)]
+pub struct DoneItem {
+    pub ordinal: i32,
+    /// The table as the record has it: `outbox`, `inbox`, `perspective`, `broker`.
+    pub source_table: String,
+    /// The work table that the message is or was in.
+    pub work_table: Option<WorkTable>,
+    pub message_id: Uuid,
+    /// The key of the work row. It differs from `message_id` after an edit, which creates a new
+    /// message.
+    pub row_id: Uuid,
+    pub dead_letter_id: Option<Uuid>,
+    pub stream_id: Option<Uuid>,
+    /// Whether the service was asked to put the message back.
+    pub handed_over: bool,
+    pub undone: bool,
+    /// Whether the record has a before-image or an after-image.
+    pub has_image: bool,
+    /// Whether the record has the dead letter's state after the change.
+    pub has_left: bool,
+    /// The schedule that the row was given.
+    pub scheduled_after: Option<Instant>,
+    /// The recorded changes to other tables.
+    pub side_effects: Option<Value>,
+    /// The work row as it was before; `None` where the item is about a dead letter.
+    pub row: Option<WorkRow>,
+}
+
+impl FromRow<'_, PgRow> for DoneItem {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let work_table: String = row.try_get("work_table")?;
+        let work_table = if work_table == "broker" {
+            "inbox"
+        } else {
+            &work_table
+        };
+        let is_row: bool = row.try_get("is_row")?;
+
+        Ok(Self {
+            ordinal: row.try_get("ordinal")?,
+            source_table: row.try_get("item_table")?,
+            work_table: WorkTable::ALL
+                .into_iter()
+                .find(|table| table.name() == work_table),
+            message_id: row.try_get("message_id")?,
+            row_id: row.try_get("row_id")?,
+            dead_letter_id: row.try_get("dead_letter_id")?,
+            stream_id: row.try_get("stream_id")?,
+            handed_over: row.try_get("handed_over")?,
+            undone: row.try_get("undone")?,
+            has_image: row.try_get("has_image")?,
+            has_left: row.try_get("has_left")?,
+            scheduled_after: row.try_get("scheduled_after")?,
+            side_effects: row.try_get("side_effects")?,
+            row: if is_row {
+                Some(WorkRow::from_row(row)?)
+            } else {
+                None
+            },
+        })
+    }
+}
+
+/// What `operation` did to `ids`, which are messages if `by_message` and dead letters otherwise.
+pub async fn done(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    ids: &[Uuid],
+    by_message: bool,
+) -> Result<Vec<DoneItem>> {
+    tx.rows(
+        "read the operation's changes",
+        ask_done(operation, ids, by_message),
+    )
+    .await
+}
+
+/// The query behind [`done`], for prefetching.
+pub fn ask_done(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
+    statement(ITEMS).bind(operation).bind(ids).bind(by_message)
+}
+
+/// The change that `undo` reverts when it is given no id.
+#[derive(Clone, Copy, Debug)]
+pub struct LastChange {
+    pub id: Uuid,
+    /// Whether the actor made a later change, for example one that was already undone.
+    pub is_older: bool,
+}
+
+/// The actor's last change to the service that is neither an undo nor undone, and their last
+/// operation that is still waiting or was interrupted. The change may not be undoable.
+pub async fn last_change(
+    tx: &mut ReadTx<'_>,
+    actor: &str,
+) -> Result<(Option<LastChange>, Option<Uuid>)> {
+    tx.capabilities().require_approvals()?;
+    let find = statement(LAST_CHANGE)
+        .bind(actor.to_owned())
+        .bind(tx.service())
+        .bind(tx.capabilities().is_requester);
+    let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
+        tx.row("find the last change", find).await?;
+
+    Ok((
+        id.zip(is_older)
+            .map(|(id, is_older)| LastChange { id, is_older }),
+        unfinished,
+    ))
+}
+
+/// The statement of [`requeued_since`], to prefetch it.
+pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
+    statement(REQUEUED_SINCE)
+        .bind(operation)
+        .bind(Vec::from_iter(streams.iter().copied()))
+}
+
+/// For each of these streams, the latest operation that has requeued other messages since
+/// `operation`.
+pub async fn requeued_since(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    streams: &BTreeSet<Uuid>,
+) -> Result<BTreeMap<Uuid, Uuid>> {
+    if streams.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let found: Vec<(Uuid, Uuid)> = tx
+        .rows(
+            "look for later changes to the streams",
+            ask_requeued_since(operation, streams),
+        )
+        .await?;
+    Ok(found.into_iter().collect())
+}
+
+/// The items whose events the service added to the event store during recovery.
+pub async fn events_added(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    items: &[i32],
+) -> Result<BTreeSet<i32>> {
+    if items.is_empty() || !tx.capabilities().recovery().follows_message {
+        return Ok(BTreeSet::new());
+    }
+    let find = about(EVENTS_ADDED, operation, items);
+    ordinals(tx, "check for events that will remain", find).await
+}
+
+/// The items whose projections the service told to rewind during recovery.
+pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Result<BTreeSet<i32>> {
+    if items.is_empty() || !tx.capabilities().recovery().follows_message {
+        return Ok(BTreeSet::new());
+    }
+    let find = about(REWINDS, operation, items);
+    ordinals(tx, "look for projections that will rewind", find).await
+}
+
+/// Reads the id of the reverted operation from an undo's parameters.
+pub fn undone_operation(parameters: &Value) -> Option<Uuid> {
+    parameters["operation"].as_str()?.parse().ok()
+}

@@ -1,0 +1,107 @@
+//! Records who viewed message contents, if the policy requires it. Our schema decides and writes
+//! the record (migration 12), so that read-only roles leave one too.
+
+use serde_json::json;
+use sqlx::FromRow;
+use sqlx::types::Json;
+
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::statement;
+use crate::store::service::schema::capabilities::older_schema;
+
+queries! {
+    // Records who viewed message contents, if the policy requires it.
+    // $1 who looked at what, by the columns of operations  $2 how many messages; null: not known
+    RECORD = ["SELECT whizbang_operator.record_look($1, $2) AS recorded"];
+}
+
+#[derive(FromRow)]
+struct Look {
+    recorded: bool,
+}
+
+impl Store {
+    /// Records a look at a number of messages (`None` if unknown), if the policy requires it. Fails
+    /// with schema (7) if the policy cannot be consulted.
+    pub async fn record_look(
+        &mut self,
+        service: &str,
+        request: &Request,
+        messages: Option<u64>,
+    ) -> Result<()> {
+        let recorded = self.try_to_record(service, request, messages).await;
+        match recorded {
+            Ok(()) => self.progress().closed(),
+            // The failed transaction must not block the reads that follow.
+            Err(_) => drop(self.rollback().await),
+        }
+        recorded
+    }
+
+    async fn try_to_record(
+        &mut self,
+        service: &str,
+        request: &Request,
+        messages: Option<u64>,
+    ) -> Result<()> {
+        // With a single service, take its name from the scope. If dead letters are shared,
+        // `service` may name another schema.
+        let named = if self.scope().several() {
+            Some(service.to_owned())
+        } else {
+            self.scope().single()?.map(str::to_owned)
+        };
+        let read = self.begin(named.as_deref(), Access::Write).await?;
+        let mut tx = AuditedTx::of(read, request, Mode::Apply);
+        let capabilities = tx.capabilities();
+        capabilities.require_operator_schema()?;
+
+        if !capabilities.operations_readable {
+            return Err(Error::schema(
+                "this role is not allowed to read schema 'whizbang_operator'",
+            )
+            .hint(format!(
+                "request the privileges listed by {}",
+                command!("migrate grants --role NAME --read-only")
+            )));
+        }
+
+        let (service, era) = match capabilities.service.as_str() {
+            "" => (service, ""),
+            chosen => (chosen, capabilities.era()),
+        };
+        let Request { actor, .. } = request;
+        let look = json!({
+            "operation_id": request.operation_id,
+            "parent_id": actor.within,
+            "service": service,
+            "era": era,
+            "environment": actor.environment,
+            "actor": actor.name,
+            "os_user": actor.os_user,
+            "host": actor.host,
+            "reason": request.reason,
+            "ticket": request.ticket,
+            "selection": request.selection,
+            "argv": request.argv,
+            "tool_version": env!("CARGO_PKG_VERSION"),
+        });
+
+        let record = statement(RECORD)
+            .bind(Json(look))
+            .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
+        let look: Look = tx
+            .row("record the payload view", record)
+            .await
+            .map_err(|error| match error.status() {
+                ExitStatus::Schema => older_schema(),
+                _ => error,
+            })?;
+        let end = if look.recorded { "COMMIT" } else { "ROLLBACK" };
+
+        tx.control("record the payload view", end).await
+    }
+}

@@ -1,0 +1,154 @@
+//! Reads the service's canary campaigns, which exist since September 2026.
+
+use std::collections::BTreeMap;
+
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use crate::domain::campaign::{Campaign, CampaignVerdict, Cohort};
+use crate::error::{Error, Result};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::partial_reads::{self, Part};
+
+queries! {
+    LIST = [include_str!("campaigns/list.sql")], needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+    OF_DEAD_LETTERS = [include_str!("campaigns/of_dead_letters.sql")],
+        needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+
+    // The cohort as the service's campaigns see it: held dead letters with this fingerprint and no
+    // operator decision (facts §2).
+    // $1 fingerprint
+    COHORT = ["
+        SELECT d.dead_letter_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.error_fingerprint = $1::text AND d.recovered_at IS NULL AND d.recovery_status = 2
+          AND d.operator_disposition NOT IN (2, 3)
+        ORDER BY d.dead_letter_id"],
+        needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+
+    // Whether the service has recorded any campaign.
+    ANY = ["SELECT EXISTS (SELECT FROM wh_dlq_probe_campaigns) AS found"], needs: ["wh_dlq_probe_campaigns"];
+}
+
+const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
+/// How many characters of an error text to read.
+const ERROR_TEXT: i32 = 400;
+
+/// The service's function that releases a cohort.
+pub const RELEASE: &str = "release_held_dead_letter_cohort";
+
+impl FromRow<'_, PgRow> for Cohort {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let campaign = match row.try_get::<Option<String>, _>("generation")? {
+            None => None,
+            Some(generation) => Some(Campaign {
+                generation,
+                started_at: row.try_get("started_at")?,
+                probes: row.try_get::<Option<i32>, _>("probes")?.unwrap_or_default(),
+                succeeded: row.try_get("probes_succeeded")?,
+                failed: row.try_get("probes_failed")?,
+                verdict: CampaignVerdict::from_i32(row.try_get("verdict")?),
+                verdict_at: row.try_get("verdict_at")?,
+                wave: row.try_get("wave")?,
+                wave_started_at: row.try_get("wave_started_at")?,
+            }),
+        };
+
+        Ok(Self {
+            fingerprint: row.try_get("fingerprint")?,
+            campaign,
+            held: row.try_get("held")?,
+            error: row.try_get("error")?,
+        })
+    }
+}
+
+/// Whether the service has campaigns at all.
+pub fn known(tx: &ReadTx<'_>) -> bool {
+    tx.capabilities().table(CAMPAIGNS)
+}
+
+/// Lists campaigns, latest first, along with errors that have held dead letters but no campaign.
+/// Returns `None` if the service does not support campaigns.
+pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>> {
+    if !known(tx) {
+        return Ok(None);
+    }
+
+    partial_reads::narrow(tx, Part::DeadLetters).await;
+    let list = statement(LIST)
+        .up_to(partial_reads::cut(tx, Part::DeadLetters))
+        .bind(limit)
+        .bind(ERROR_TEXT);
+
+    tx.rows("list the service's campaigns", list)
+        .await
+        .map(Some)
+}
+
+struct LetterCampaign {
+    dead_letter_id: Uuid,
+    probe: bool,
+    cohort: Cohort,
+}
+
+impl FromRow<'_, PgRow> for LetterCampaign {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            dead_letter_id: row.try_get("dead_letter_id")?,
+            probe: row.try_get("probe")?,
+            cohort: Cohort::from_row(row)?,
+        })
+    }
+}
+
+/// Finds the latest campaign for each dead letter's error, and whether the dead letter is one of
+/// its probes.
+///
+/// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only
+/// the given one is.
+pub async fn of_dead_letters(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    counts: bool,
+) -> Result<BTreeMap<Uuid, (Cohort, bool)>> {
+    if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
+        return Ok(BTreeMap::new());
+    }
+
+    let find = statement(OF_DEAD_LETTERS).bind(ids.to_vec()).bind(counts);
+    let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
+    Ok(found
+        .into_iter()
+        .map(|found| (found.dead_letter_id, (found.cohort, found.probe)))
+        .collect())
+}
+
+/// Finds the held dead letters that the service would release together. Fails with a schema error
+/// if the service cannot release cohorts.
+pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
+    if !known(tx) || !tx.capabilities().function(RELEASE) {
+        return Err(missing(&tx.capabilities().service));
+    }
+    let find = statement(COHORT).bind(fingerprint.to_owned());
+    tx.ids("find the dead letters held for this error", find)
+        .await
+}
+
+fn missing(service: &str) -> Error {
+    Error::schema(format!(
+        "service '{service}' cannot release held dead letters as a group; this needs Whizbang from \
+         September 2026 or later"
+    ))
+    .hint(
+        "upgrade the service's Whizbang library, or replay them with `--status held` and a filter",
+    )
+}
+
+/// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
+pub async fn any(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let (found,): (bool,) = tx.row("look for campaigns", statement(ANY)).await?;
+    Ok(found)
+}

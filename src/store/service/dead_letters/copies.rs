@@ -1,0 +1,331 @@
+//! Exports and imports complete dead letters, whatever columns the table has. The database writes
+//! and parses the JSON, so values are preserved exactly.
+
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::filter::DeadLetterFilter;
+use crate::error::{ExitStatus, Result};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::filters::verdict_filter::{self, Admitted};
+use crate::store::service::filters::{self, FilterContext};
+use crate::store::service::fragments::PASSING;
+
+queries! {
+    COLUMNS = [include_str!("copies/columns.sql")], needs: ["wh_dead_letters"];
+
+    // Counts the dead letters that pass the filter.
+    // $20 only these ids (null: all)
+    COUNT = [PASSING, "
+        SELECT count(*) AS count FROM passing AS d WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
+        needs: ["wh_dead_letters"];
+
+    // Fails if the table cannot store a value of the JSON object $1.
+    PARSE = ["SELECT count(to_jsonb(r)) AS count FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
+        needs: ["wh_dead_letters"];
+
+    EXPORT = [PASSING, include_str!("copies/export.sql")], needs: ["wh_dead_letters"];
+    EXPORT_CSV = [PASSING, include_str!("copies/export_csv.sql")], needs: ["wh_dead_letters"];
+    pub(in crate::store) IMPORT_LOOK = [include_str!("copies/import_look.sql")],
+        needs: ["wh_dead_letters"];
+}
+
+/// The maximum number of dead letters per page.
+const MAX_PAGE_ROWS: i64 = 20_000;
+/// The number of dead letters on the first page, before their size is known.
+const FIRST_PAGE_ROWS: i64 = 1_000;
+/// The size limit of a page. The last dead letter may exceed it.
+const PAGE_BYTES: i64 = 8 * 1024 * 1024;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Form {
+    /// One JSON object per line.
+    Ndjson,
+    /// RFC 4180 without the header. NULL is an empty field, and an empty string is quoted.
+    Csv,
+}
+
+/// The position of an export.
+#[derive(Clone, Copy, Debug)]
+pub struct Place {
+    after: Option<Uuid>,
+    limit: i64,
+}
+
+impl Default for Place {
+    fn default() -> Self {
+        Self {
+            after: None,
+            limit: FIRST_PAGE_ROWS,
+        }
+    }
+}
+
+/// The next dead letters of an export.
+#[derive(Clone, Debug, Default)]
+pub struct Page {
+    pub text: String,
+    pub count: u64,
+    /// Where the next page begins; `None` when this was the last.
+    pub next: Option<Place>,
+}
+
+#[derive(FromRow)]
+struct Line {
+    id: Uuid,
+    line: String,
+}
+
+#[derive(FromRow)]
+struct Fields {
+    id: Uuid,
+    fields: Vec<Option<String>>,
+}
+
+/// A column of wh_dead_letters.
+#[derive(Clone, Debug, Default, FromRow)]
+pub struct ColumnName {
+    pub name: String,
+    pub required: bool,
+    /// Whether its CSV field contains JSON.
+    pub is_json: bool,
+    /// Whether it holds text, which may be empty.
+    pub is_text: bool,
+    /// Whether it holds times with their offset.
+    pub is_time: bool,
+}
+
+pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
+    tx.capabilities().require_dead_letters()?;
+    tx.rows("read the columns", statement(COLUMNS)).await
+}
+
+pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
+    for (position, field) in fields.into_iter().enumerate() {
+        if position > 0 {
+            text.push(',');
+        }
+        let Some(field) = field else { continue };
+
+        if !field.is_empty() && !field.contains(['"', ',', '\n', '\r']) {
+            text.push_str(field);
+            continue;
+        }
+
+        text.push('"');
+        for (part, piece) in field.split('"').enumerate() {
+            if part > 0 {
+                text.push_str("\"\"");
+            }
+            text.push_str(piece);
+        }
+
+        text.push('"');
+    }
+    text.push_str("\r\n");
+}
+
+/// Evaluates the filter's signatures and verdicts once for the whole export.
+pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<Admitted> {
+    tx.capabilities().require_dead_letters()?;
+    Ok(verdict_filter::dead_letters(tx, filter, false).await?.0)
+}
+
+#[derive(FromRow)]
+struct Count {
+    count: i64,
+}
+
+/// Counts the dead letters that [`page`] will return over a whole export. Times out after two
+/// seconds.
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    only: Option<&[Uuid]>,
+    admitted: &Admitted,
+) -> Result<u64> {
+    tx.capabilities().require_dead_letters()?;
+    tx.limit(Duration::from_secs(2)).await?;
+    let count = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx));
+    let counted: Count = tx
+        .row(
+            "count the dead letters",
+            count.bind(only.map(<[Uuid]>::to_vec)),
+        )
+        .await?;
+
+    Ok(counted.count.unsigned_abs())
+}
+
+/// Reads one page of matching dead letters from `place` on, oldest first. `only` restricts them by
+/// id, and `admitted` comes from [`admitted`].
+pub async fn page(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    only: Option<&[Uuid]>,
+    admitted: &Admitted,
+    form: Form,
+    place: Place,
+) -> Result<Page> {
+    tx.capabilities().require_dead_letters()?;
+    let sql = match form {
+        Form::Ndjson => EXPORT,
+        Form::Csv => EXPORT_CSV,
+    };
+    let rows = filters::dead_letters(sql, filter, admitted, FilterContext::by(tx))
+        .bind(place.after)
+        .bind(place.limit)
+        .bind(PAGE_BYTES)
+        .bind(only.map(<[Uuid]>::to_vec));
+    let mut page = Page::default();
+    let mut bytes = 0;
+    let mut last = None;
+    let doing = "read the dead letters";
+
+    match form {
+        Form::Ndjson => {
+            tx.each(doing, rows, |row: Line| {
+                (page.count, last) = (page.count + 1, Some(row.id));
+                bytes += row.line.len();
+                page.text.push_str(&row.line);
+                page.text.push('\n');
+            })
+            .await?;
+        }
+        Form::Csv => {
+            tx.each(doing, rows, |row: Fields| {
+                (page.count, last) = (page.count + 1, Some(row.id));
+                bytes += row.fields.iter().flatten().map(String::len).sum::<usize>();
+                csv_line(row.fields.iter().map(Option::as_deref), &mut page.text);
+            })
+            .await?;
+        }
+    }
+
+    page.next = last.map(|id| Place {
+        after: Some(id),
+        limit: next_limit(i64::try_from(page.count).unwrap_or(i64::MAX), bytes),
+    });
+
+    Ok(page)
+}
+
+/// Estimates the next page's row limit from this page's row sizes. It asks for only a few more than
+/// fit, because the server serializes every requested row.
+fn next_limit(seen: i64, bytes: usize) -> i64 {
+    let size = i64::try_from(bytes).unwrap_or(i64::MAX) / seen.max(1);
+    let room = PAGE_BYTES / size.max(1);
+    (room + room / 32 + 1).min(MAX_PAGE_ROWS)
+}
+
+/// A dead letter to import, compared with the table's contents.
+#[derive(Clone, Debug, FromRow)]
+pub struct Arrival {
+    pub dead_letter_id: Uuid,
+    pub source_table: String,
+    pub source_id: Uuid,
+    pub stream_id: Option<Uuid>,
+    /// Neither recovered nor given up.
+    pub open: bool,
+    /// The service would recover it by itself.
+    pub due: bool,
+    pub recovered: bool,
+    pub collective_event: Option<Uuid>,
+    /// Whether a dead letter with this id already exists.
+    pub there: bool,
+    /// Whether the existing one is identical, ignoring columns that operators and recovery change.
+    pub same: bool,
+}
+
+/// Compares exported dead letters with the table. Returns one entry per line, in order: the
+/// comparison, or the reason why the table cannot store the line.
+pub async fn arrivals(
+    tx: &mut ReadTx<'_>,
+    lines: &[String],
+) -> Result<Vec<std::result::Result<Arrival, String>>> {
+    tx.capabilities().require_dead_letters()?;
+    if let Some(all) = try_arrivals(tx, lines).await? {
+        return Ok(all.into_iter().map(Ok).collect());
+    }
+
+    // The server does not say which line is invalid, so try them one at a time.
+    let mut each = Vec::with_capacity(lines.len());
+    for line in lines {
+        let one = try_arrivals(tx, std::slice::from_ref(line))
+            .await?
+            .and_then(|mut one| one.pop());
+        each.push(one.ok_or_else(|| "a value does not fit its column".to_owned()));
+    }
+    Ok(each)
+}
+
+/// Whether the table can store the values of a JSON object, which may have any of its columns.
+pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
+    let parse = async |tx: &mut ReadTx<'_>| -> Result<Count> {
+        tx.row("check a value", statement(PARSE).bind(values)).await
+    };
+    Ok(unless_invalid(tx, parse).await?.is_some())
+}
+
+async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
+    let look = statement(IMPORT_LOOK).bind(lines.to_vec());
+    unless_invalid(tx, async |tx| {
+        tx.rows("compare with the existing dead letters", look)
+            .await
+    })
+    .await
+}
+
+/// Returns `None` if the server cannot parse the input of `read`. The transaction stays usable.
+async fn unless_invalid<T>(
+    tx: &mut ReadTx<'_>,
+    read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+) -> Result<Option<T>> {
+    let doing = "check the dead letters";
+    tx.control(doing, "SAVEPOINT lines").await?;
+    match read(tx).await {
+        Ok(found) => {
+            tx.control(doing, "RELEASE SAVEPOINT lines").await?;
+            Ok(Some(found))
+        }
+        Err(error) if error.status() == ExitStatus::Failed => {
+            tx.control(
+                doing,
+                "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines",
+            )
+            .await?;
+            Ok(None)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn csv_distinguishes_null_from_an_empty_string() {
+        let mut text = String::new();
+        csv_line(
+            [None, Some(""), Some("a"), Some("b,\"c\"\nd"), None],
+            &mut text,
+        );
+        assert_eq!(text, ",\"\",a,\"b,\"\"c\"\"\nd\",\r\n");
+    }
+
+    #[test]
+    fn the_page_limit_is_just_above_what_fits_and_at_least_one() {
+        let room = PAGE_BYTES / 1_000;
+        let asked = next_limit(5_000, 5_000 * 1_000);
+        assert!(
+            asked > room && asked < room + room / 16,
+            "{asked} of {room}"
+        );
+        assert_eq!(next_limit(1, 1_000_000_000), 1);
+        assert_eq!(next_limit(10, 10), MAX_PAGE_ROWS);
+    }
+}

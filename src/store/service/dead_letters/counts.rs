@@ -1,0 +1,89 @@
+//! Counts dead letters by a chosen attribute.
+
+use sqlx::FromRow;
+
+use super::ERROR_TEXT;
+use crate::base::instant::Instant;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::histogram::age_bounds;
+use crate::error::Result;
+use crate::store::postgres::lenient::LossyText;
+use crate::store::postgres::read::ReadTx;
+use crate::store::service::filters::{self, FilterContext, verdict_filter};
+use crate::store::service::fragments::{NEEDS_DECISION, PASSING};
+use crate::store::service::partial_reads;
+
+queries! {
+    HISTOGRAM = [PASSING, NEEDS_DECISION, include_str!("counts/histogram.sql")], needs: ["wh_dead_letters"];
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum CountBy {
+    /// failure_reason, as its number.
+    Reason,
+    Type,
+    /// recovery_status, as its number.
+    Status,
+    /// Build of the service.
+    Generation,
+    /// The age bucket, as numbered by `width_bucket`.
+    Age,
+    Stream,
+    /// The error text alone.
+    Error,
+}
+
+impl CountBy {
+    fn word(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// Dead letters with the same key and, if requested, the same error text.
+#[derive(Clone, Debug, FromRow)]
+pub struct Counted {
+    #[sqlx(try_from = "LossyText")]
+    pub key: Option<String>,
+    /// The start of the error text.
+    #[sqlx(try_from = "LossyText")]
+    pub error: Option<String>,
+    pub count: i64,
+    /// How many need a decision: they are undecided, and the service will not recover them.
+    pub needs_decision: i64,
+    pub oldest: Option<Instant>,
+    pub newest: Option<Instant>,
+    /// The number of groups, including those beyond the limit.
+    pub groups: i64,
+    /// The number of dead letters in all groups.
+    pub total: i64,
+}
+
+/// Counts the matching dead letters, streaming groups to `take` so that memory does not grow with
+/// the number of error texts.
+///
+/// `limit` keeps the largest groups. Counting by error yields one group per error text and ignores
+/// the limit.
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    by: CountBy,
+    limit: Option<i64>,
+    take: impl FnMut(Counted),
+) -> Result<()> {
+    const DOING: &str = "count the dead letters";
+
+    tx.capabilities().require_dead_letters()?;
+    partial_reads::narrow_dead_letters(tx, filter).await?;
+    let with_errors = by == CountBy::Error;
+    let sql = HISTOGRAM;
+    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
+    let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
+        .bind(by.word())
+        .bind(age_bounds(tx.now()))
+        .bind(with_errors)
+        .bind(ERROR_TEXT)
+        .bind(limit.filter(|_| !with_errors));
+
+    tx.each(DOING, count, take).await
+}

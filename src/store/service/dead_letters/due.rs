@@ -1,0 +1,60 @@
+//! Dead letters that the service recovers by itself.
+
+use uuid::Uuid;
+
+use super::ERROR_TEXT;
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::status::RecoveryStatus;
+use crate::error::Result;
+use crate::store::postgres::read::{Decoded, ReadTx, columns};
+use crate::store::service::filters::verdict_filter::Admitted;
+use crate::store::service::filters::{self, FilterContext};
+use crate::store::service::fragments::PASSING;
+use crate::store::service::partial_reads;
+
+queries! {
+    DUE = [PASSING, include_str!("due/due.sql")], needs: ["wh_dead_letters"];
+}
+
+/// The sort key of a due dead letter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DuePlace {
+    pub due_at: Instant,
+    pub dead_letter_id: Uuid,
+}
+
+columns!(DuePlace {
+    due_at,
+    dead_letter_id
+});
+
+/// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest
+/// first. The filter's signatures and verdicts are not applied.
+pub async fn list(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    after: Option<(DuePlace, bool)>,
+    limit: i64,
+) -> Result<Vec<(DuePlace, Decoded<DeadLetter>)>> {
+    tx.capabilities().require_dead_letters()?;
+    let mut open = filter.clone();
+    if open.statuses.is_empty() {
+        open.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
+    }
+    if partial_reads::narrow_dead_letters(tx, &open).await? {
+        partial_reads::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
+    }
+
+    let list = filters::dead_letters(DUE, filter, &Admitted::ANY, FilterContext::by(tx))
+        .bind(after.map(|(place, _)| place.due_at))
+        .bind(after.map(|(place, _)| place.dead_letter_id))
+        .bind(after.is_some_and(|(_, inclusive)| inclusive))
+        .bind(limit)
+        .bind(ERROR_TEXT)
+        .bind(tx.capabilities().recovery().follows_message);
+
+    tx.keyed("list the dead letters that are due", "dead_letter_id", list)
+        .await
+}

@@ -1,0 +1,199 @@
+//! Dead letters in full: all incarnations of a message, their bodies, and the same ids in other
+//! schemas.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use super::ERROR_TEXT;
+use crate::base::ids::parse_uuid;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::incarnation::Incarnation;
+use crate::domain::message;
+use crate::error::Result;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::messages::bodies::StoredBody;
+
+queries! {
+    INCARNATIONS = [include_str!("incarnations/incarnations.sql")], needs: ["wh_dead_letters"];
+
+    // Reads the bodies as text, so they can be shown without being serialized again.
+    // $1 dead letters
+    ENVELOPES = ["
+        SELECT d.dead_letter_id AS id, d.envelope::text AS body, d.metadata::text AS metadata, NULL::text AS scope
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+
+    // The frames of a stack, outermost last.
+    // $1 stack
+    STACK = ["
+        SELECT f.frame::text AS frame
+        FROM wh_stack_links AS l
+        JOIN wh_stack_frames AS f ON f.frame_id = l.frame_id
+        WHERE l.stack_id = $1
+        ORDER BY l.position"],
+        needs: ["wh_stack_links", "wh_stack_frames"];
+
+    HOMES = [include_str!("incarnations/homes.sql")];
+
+    // Switches the search_path to another schema for the rest of the transaction, or restores it.
+    // $1 schema (null: take $2 as it is)  $2 search_path
+    SEARCH_SCHEMA = ["
+        SELECT pg_catalog.set_config(
+            'search_path', coalesce('pg_catalog, ' || pg_catalog.quote_ident($1), $2), true
+        ) AS search_path"];
+
+    // Finds copies of these dead letters in the schema on the search_path.
+    // $1 dead letters
+    ELSEWHERE = ["
+        SELECT d.dead_letter_id, d.recovered_at IS NOT NULL AS recovered
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+}
+
+/// Reads all dead letters of these messages, newest first. A dead letter id stands for its message.
+/// `whole_errors` includes the full error texts, which can be megabytes.
+pub async fn of_messages(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+    whole_errors: bool,
+) -> Result<Vec<Decoded<Incarnation>>> {
+    tx.capabilities().require_dead_letters()?;
+    let find = statement(INCARNATIONS)
+        .bind(ids.to_vec())
+        .bind(ERROR_TEXT)
+        .bind(whole_errors);
+    tx.decoded(FIND, "dead_letter_id", find).await
+}
+
+pub(in crate::store) const FIND: &str = "find the dead letters";
+
+/// The query behind [`of_messages`], for batching. Empty if the service keeps no dead letters.
+pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+    if !tx.capabilities().dead_letters() {
+        return statement(NOTHING);
+    }
+    statement(INCARNATIONS)
+        .bind(ids)
+        .bind(ERROR_TEXT)
+        .bind(false)
+}
+
+pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
+    let find = statement(ENVELOPES).bind(ids.to_vec());
+    let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
+    Ok(bodies.into_iter().map(|body| (body.id, body)).collect())
+}
+
+#[derive(FromRow)]
+struct Frame {
+    frame: String,
+}
+
+/// Reads the frames of a stack, if the service stores them separately (facts §1.11).
+pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
+    if !tx.capabilities().table("wh_stack_links") || !tx.capabilities().table("wh_stack_frames") {
+        return Ok(Vec::new());
+    }
+    let find = statement(STACK).bind(stack_id.to_owned());
+    let frames: Vec<Frame> = tx.rows("read the stack", find).await?;
+    Ok(frames.into_iter().map(|frame| frame.frame).collect())
+}
+
+/// The same dead letter in another schema (facts §0).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Copy {
+    pub schema: String,
+    pub recovered: bool,
+}
+
+/// Copies of dead letters in other schemas.
+#[derive(Clone, Debug, Default)]
+pub struct OtherSchemaCopies {
+    /// Copies by dead letter.
+    pub copies: BTreeMap<Uuid, Vec<Copy>>,
+    /// Schemas that this role may not read.
+    pub unreadable: Vec<String>,
+}
+
+#[derive(FromRow)]
+struct DeadLetterSchema {
+    schema: String,
+    readable: bool,
+    search_path: String,
+}
+
+#[derive(FromRow)]
+struct CopyRow {
+    dead_letter_id: Uuid,
+    recovered: bool,
+}
+
+/// Looks for the same dead letters in every other schema that has a dead letter table.
+pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
+    let doing = "search the other schemas";
+    let own = tx.capabilities().dead_letter_home().to_owned();
+    let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
+    let mut elsewhere = OtherSchemaCopies::default();
+    let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else {
+        return Ok(elsewhere);
+    };
+
+    let enter =
+        |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
+    for home in homes.into_iter().filter(|home| home.schema != own) {
+        if !home.readable {
+            elsewhere.unreadable.push(home.schema);
+            continue;
+        }
+
+        tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
+        let find = statement(ELSEWHERE).bind(ids.to_vec());
+        let found: Vec<CopyRow> = tx.rows(doing, find).await?;
+        tx.raw_rows(doing, enter(None)).await?;
+
+        for found in found {
+            let copy = Copy {
+                schema: home.schema.clone(),
+                recovered: found.recovered,
+            };
+
+            elsewhere
+                .copies
+                .entry(found.dead_letter_id)
+                .or_default()
+                .push(copy);
+        }
+    }
+
+    Ok(elsewhere)
+}
+
+impl FromRow<'_, PgRow> for Incarnation {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let generations: Vec<Option<String>> = row.try_get("retried_on_generations")?;
+        let event_id: Option<String> = row.try_get("event_id")?;
+        Ok(Self {
+            letter: DeadLetter::from_row(row)?,
+            whole_error: row.try_get("whole_error")?,
+            last_recovery_at: row.try_get("last_recovery_at")?,
+            retried_on_generations: generations.into_iter().flatten().collect(),
+            operator_notes: row.try_get("operator_notes")?,
+            operator_actor: row.try_get("operator_actor")?,
+            event_id: event_id.and_then(|id| parse_uuid(&id).ok()),
+            at_most_once: row
+                .try_get::<Option<Value>, _>("schedule")?
+                .as_ref()
+                .and_then(message::at_most_once),
+            body_bytes: row.try_get("body_bytes")?,
+            stack_id: row.try_get("stack_id")?,
+        })
+    }
+}

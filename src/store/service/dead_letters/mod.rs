@@ -1,0 +1,406 @@
+//! Dead letters: listing, finding and changing rows of wh_dead_letters.
+
+pub mod campaigns;
+pub mod copies;
+pub mod counts;
+pub mod due;
+pub mod groups;
+pub mod incarnations;
+pub mod replay_facts;
+pub mod replay_order;
+pub mod replay_owners;
+pub mod totals;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use super::filters::verdict_filter::Admitted;
+use super::filters::{self, FilterContext};
+use super::fragments::{ASKED, PASSING};
+use super::partial_reads;
+use super::writes::rows;
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::message;
+use crate::domain::sort_order::{DeadLetterPosition, TimeOrder};
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::lenient::{AnyDepth, LossyText};
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{Decoded, ReadTx, Unreadable};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    LIST = [PASSING, include_str!("list.sql")], needs: ["wh_dead_letters"];
+    BY_ID = [include_str!("by_id.sql")], needs: ["wh_dead_letters"];
+    CANDIDATES = [ASKED, include_str!("candidates.sql")], needs: ["wh_dead_letters"];
+    BACK_IN_WORK = [include_str!("back_in_work.sql")], needs: ["wh_dead_letters"];
+    REQUEUED = [include_str!("put_back.sql")],
+        needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
+
+    // The dead letters among these that maintenance marked as recovered without running them
+    // (facts §1.17). $1 ids
+    NEVER_RAN = ["
+        SELECT d.dead_letter_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
+        needs: ["wh_dead_letters"];
+}
+
+/// How many characters of the error text a list reads. This is enough for the error signature too.
+pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
+/// The column that identifies an unreadable dead letter.
+const DEAD_LETTER: &str = "dead_letter_id";
+
+/// The time of a listed dead letter, which can be read even if the rest of its row can't.
+#[derive(FromRow)]
+struct ListedAt {
+    dead_letter_id: Uuid,
+    dead_lettered_at: Instant,
+}
+
+/// Lists the matching dead letters by time. The filter's signatures and verdicts are not applied.
+///
+/// `after` is the position at which the previous page ended, and whether a row at that position is
+/// still to be listed.
+pub async fn list(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    order: TimeOrder,
+    after: Option<(DeadLetterPosition, bool)>,
+    limit: i64,
+) -> Result<Vec<(DeadLetterPosition, Decoded<DeadLetter>)>> {
+    tx.capabilities().require_dead_letters()?;
+    let beyond = partial_reads::narrow_search(tx, filter, order).await?;
+
+    let previous = after.map(|(position, _)| position);
+    let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
+    let list = filters::dead_letters(LIST, filter, &Admitted::ANY, FilterContext::by(tx))
+        .bind(
+            previous
+                .and_then(|position| position.dead_lettered_at)
+                .unwrap_or(Instant::NegInfinity),
+        )
+        .bind(previous.map(|position| position.id))
+        .bind(after.is_some_and(|(_, inclusive)| inclusive))
+        .bind(limit)
+        .bind(ERROR_TEXT)
+        .bind(order == TimeOrder::Newest)
+        .bind(by_id_alone);
+    let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", DEAD_LETTER, list).await?;
+
+    if let Some(beyond) = beyond.filter(|_| (rows.len() as i64) < limit) {
+        partial_reads::leave_out(tx, &beyond);
+    }
+
+    let position = |listed: ListedAt| DeadLetterPosition {
+        dead_lettered_at: if by_id_alone {
+            None
+        } else {
+            Some(listed.dead_lettered_at)
+        },
+        id: listed.dead_letter_id,
+    };
+
+    Ok(rows
+        .into_iter()
+        .map(|(listed, letter)| (position(listed), letter))
+        .collect())
+}
+
+/// A dead letter with the facts that decide whether it may run again.
+#[derive(Clone, Debug)]
+pub struct ResolvedLetter {
+    pub letter: DeadLetter,
+    /// The schedule, if this is an occurrence that must run at most once.
+    pub at_most_once: Option<String>,
+    /// Whether the message was parked when it was dead-lettered. The service's recovery preserves
+    /// that (facts §3.1).
+    pub parked: bool,
+}
+
+impl AsRef<ResolvedLetter> for ResolvedLetter {
+    fn as_ref(&self) -> &Self {
+        self
+    }
+}
+
+/// The identity of a dead letter that cannot be decoded.
+#[derive(Clone, Debug)]
+pub struct UnreadableLetter {
+    pub dead_letter_id: Uuid,
+    pub source_id: Uuid,
+    /// The table that the message came from, as stored.
+    pub source_table: String,
+    /// The column and what is wrong with it.
+    pub why: String,
+}
+
+impl UnreadableLetter {
+    fn of(about: LetterSource, odd: Unreadable) -> Self {
+        let LetterSource {
+            source_id,
+            source_table,
+        } = about;
+
+        Self {
+            dead_letter_id: odd.id,
+            source_id,
+            source_table,
+            why: odd.why,
+        }
+    }
+
+    /// `0198.., which could not be read: ..`
+    pub fn sentence(&self) -> String {
+        format!(
+            "{}, which could not be read: {}",
+            self.dead_letter_id, self.why
+        )
+    }
+}
+
+#[derive(FromRow)]
+struct LetterSource {
+    source_id: Uuid,
+    source_table: String,
+}
+
+/// The dead letters that one id refers to.
+#[derive(Clone, Debug, Default)]
+pub struct LetterMatches {
+    /// Newest first.
+    pub found: Vec<ResolvedLetter>,
+    pub unreadable: Vec<UnreadableLetter>,
+}
+
+/// Looks up each id as a dead letter id, or else as a message id, which yields all dead letters of
+/// that message.
+pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
+    tx.capabilities().require_dead_letters()?;
+    let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
+    add_named(
+        &mut named,
+        tx.keyed(
+            "find the dead letters",
+            DEAD_LETTER,
+            by_id(ids.to_vec(), Ids::DeadLetters),
+        )
+        .await?,
+    );
+
+    let messages: Vec<Uuid> = ids
+        .iter()
+        .copied()
+        .filter(|id| !named.contains_key(id))
+        .collect();
+
+    if !messages.is_empty() {
+        let by_message = by_id(messages, Ids::Messages);
+        let found = tx
+            .keyed("find the messages' dead letters", DEAD_LETTER, by_message)
+            .await?;
+        add_named(&mut named, found);
+    }
+
+    Ok(named)
+}
+
+/// What the ids of a lookup name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ids {
+    DeadLetters,
+    Messages,
+}
+
+pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement {
+    statement(BY_ID)
+        .bind(ids)
+        .bind(ERROR_TEXT)
+        .bind(of == Ids::Messages)
+}
+
+fn add_named(
+    named: &mut BTreeMap<Uuid, LetterMatches>,
+    rows: Vec<(RequestedSource, Decoded<ResolvedLetter>)>,
+) {
+    for (key, row) in rows {
+        let named = named.entry(key.named).or_default();
+        match row {
+            Decoded::Read(found) => named.found.push(found),
+            Decoded::Unreadable(odd) => named.unreadable.push(UnreadableLetter::of(key.about, odd)),
+        }
+    }
+}
+
+#[derive(FromRow)]
+struct RequestedSource {
+    named: Uuid,
+    #[sqlx(flatten)]
+    about: LetterSource,
+}
+
+/// Finds all dead letters of the messages that these dead letter or message ids refer to, without
+/// error texts. Unreadable ones are returned separately.
+pub async fn of_same_messages(
+    tx: &mut ReadTx<'_>,
+    ids: &[Uuid],
+) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
+    tx.capabilities().require_dead_letters()?;
+    let find = ask_same_messages(tx, ids);
+    let mut letters = Vec::new();
+    let mut unreadable = Vec::new();
+    for (about, row) in tx.keyed("find the dead letters", DEAD_LETTER, find).await? {
+        match row {
+            Decoded::Read(letter) => letters.push(letter),
+            Decoded::Unreadable(odd) => unreadable.push(UnreadableLetter::of(about, odd)),
+        }
+    }
+
+    Ok((letters, unreadable))
+}
+
+fn ask_same_messages(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+    statement(CANDIDATES)
+        .bind(ids)
+        .bind(tx.capabilities().dead_letter_source_index())
+}
+
+/// The queries behind [`of_same_messages`] and [`put_back_before`], for prefetching.
+pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
+    let put_back = if tx.capabilities().recovery().follows_message {
+        REQUEUED
+    } else {
+        NOTHING
+    };
+    vec![ask_same_messages(tx, ids), statement(put_back).bind(ids)]
+}
+
+/// The queries behind [`named`] and [`back_in_work`], for prefetching.
+pub fn ask_state(ids: &[Uuid]) -> [Statement; 2] {
+    [
+        by_id(ids.to_vec(), Ids::DeadLetters),
+        statement(BACK_IN_WORK).bind(ids),
+    ]
+}
+
+/// The work row of a message that also has a dead letter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RowInWork {
+    Live,
+    /// What is left of an event that its stream refused (facts §4).
+    Refused,
+}
+
+/// Finds the dead letters whose message is already in the table that they would return to.
+pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, RowInWork>> {
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let find = statement(BACK_IN_WORK).bind(ids.to_vec());
+    let rows: Vec<(Uuid, bool)> = tx
+        .rows("check whether the messages were requeued", find)
+        .await?;
+
+    let row = |(id, was_refused)| {
+        (
+            id,
+            if was_refused {
+                RowInWork::Refused
+            } else {
+                RowInWork::Live
+            },
+        )
+    };
+
+    Ok(rows.into_iter().map(row).collect())
+}
+
+#[derive(FromRow)]
+struct PutBack {
+    id: Uuid,
+    in_work: bool,
+}
+
+/// For each dead letter that the service has put back before, returns whether the message is still
+/// waiting or running. If not, it has probably run. This only works since the service began linking
+/// the two.
+pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
+    if ids.is_empty() || !tx.capabilities().recovery().follows_message {
+        return Ok(BTreeMap::new());
+    }
+    let find = statement(REQUEUED).bind(ids.to_vec());
+    let found: Vec<PutBack> = tx.rows("check the messages' outcomes", find).await?;
+    Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
+}
+
+/// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the
+/// lock timeout; otherwise it skips locked rows.
+pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BTreeSet<Uuid>> {
+    rows::lock(tx, "lock the dead letters", "wh_dead_letters", ids, wait).await
+}
+
+impl FromRow<'_, PgRow> for ResolvedLetter {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let schedule = row
+            .try_get::<Option<AnyDepth>, _>("schedule")?
+            .map(|json| json.0);
+        let at_most_once = schedule.as_ref().and_then(message::at_most_once);
+
+        Ok(Self {
+            letter: DeadLetter::from_row(row)?,
+            at_most_once,
+            parked: row.try_get("parked")?,
+        })
+    }
+}
+
+/// The ids of those dead letters that maintenance marked as recovered without running them.
+pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
+    let recovered = letters
+        .iter()
+        .filter(|letter| letter.recovered_at.is_some());
+    let ids: Vec<Uuid> = recovered.map(|letter| letter.dead_letter_id).collect();
+    if ids.is_empty() {
+        return Ok(ids);
+    }
+
+    tx.ids(
+        "read the dead letters' notes",
+        statement(NEVER_RAN).bind(ids),
+    )
+    .await
+}
+
+impl FromRow<'_, PgRow> for DeadLetter {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            dead_letter_id: row.try_get("dead_letter_id")?,
+            source_table: row.try_get("source_table")?,
+            source_id: row.try_get("source_id")?,
+            stream_id: row.try_get("stream_id")?,
+            message_type: row.try_get("message_type")?,
+            destination: row.try_get("destination")?,
+            perspective_name: row.try_get("perspective_name")?,
+            failure_reason: FailureReason::from_i32(row.try_get("failure_reason")?),
+            error_text: row.try_get::<LossyText, _>("error_text")?.into(),
+            attempts: row.try_get("attempts")?,
+            dead_lettered_at: row.try_get("dead_lettered_at")?,
+            dead_lettered_by: row.try_get("dead_lettered_by")?,
+            recovery_status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
+            recovery_attempts: row.try_get("recovery_attempts")?,
+            next_recovery_at: row.try_get("next_recovery_at")?,
+            recovered_at: row.try_get("recovered_at")?,
+            generation: row.try_get("generation")?,
+            disposition: Disposition::from_i32(row.try_get("disposition")?),
+            error_fingerprint: row.try_get("error_fingerprint")?,
+        })
+    }
+}

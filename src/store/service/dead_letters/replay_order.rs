@@ -1,0 +1,167 @@
+//! Reads what else a dead letter's stream has waiting as dead letters, and which received events
+//! have overtaken it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::replay::choice::replay_table;
+use crate::domain::replay::earlier::{LetterQueue, StreamLetter};
+use crate::domain::replay::order::LaterEvents;
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    OPEN_LETTERS = [include_str!("replay_order/open_letters.sql")], needs: ["wh_dead_letters"];
+    LATER_EVENTS = [include_str!("replay_order/later_events.sql")], needs: ["wh_dead_letters"];
+}
+
+#[derive(FromRow)]
+struct StreamLetterRow {
+    dead_letter_id: Uuid,
+    source_table: String,
+    source_id: Uuid,
+    stream_id: Option<Uuid>,
+    message_type: String,
+    perspective_name: Option<String>,
+    is_open: bool,
+    ordering_id: Option<Uuid>,
+    version: Option<i32>,
+    origin: Option<String>,
+    origin_sequence: Option<i64>,
+    is_event: Option<bool>,
+    was_stored: bool,
+    dead_lettered_at: Instant,
+    failure_reason: i32,
+    recovery_attempts: i32,
+    is_due: bool,
+}
+
+impl StreamLetterRow {
+    /// Returns `None` for a dead letter that has no place in a stream.
+    fn into_letter(self) -> Option<StreamLetter> {
+        let table = SourceTable::from_wh_name(&self.source_table)?.replay_table();
+        let step = next_step(
+            FailureReason::from_i32(self.failure_reason),
+            self.recovery_attempts,
+        );
+
+        Some(StreamLetter {
+            dead_letter_id: self.dead_letter_id,
+            message_id: self.source_id,
+            queue: LetterQueue {
+                table,
+                stream_id: self.stream_id?,
+                perspective: self.perspective_name,
+            },
+            message_type: self.message_type,
+            is_open: self.is_open,
+            ordering_id: self.ordering_id?,
+            version: self.version,
+            origin: self.origin.zip(self.origin_sequence),
+            is_event: self.is_event,
+            was_stored: self.was_stored,
+            dead_lettered_at: self.dead_lettered_at,
+            is_being_recovered: self.is_due && matches!(step, PolicyStep::Recover { .. }),
+        })
+    }
+}
+
+/// The statement of [`stream_letters`], to prefetch it. There is none if no dead letter has a
+/// stream.
+pub fn ask_stream_letters(tx: &ReadTx<'_>, letters: &[&DeadLetter]) -> Option<Statement> {
+    let streams: BTreeSet<Uuid> = letters
+        .iter()
+        .filter_map(|letter| letter.stream())
+        .collect();
+    if streams.is_empty() {
+        return None;
+    }
+
+    let ask = statement(OPEN_LETTERS)
+        .bind(
+            letters
+                .iter()
+                .map(|letter| letter.dead_letter_id)
+                .collect::<Vec<_>>(),
+        )
+        .bind(streams.into_iter().collect::<Vec<_>>())
+        .bind(
+            letters
+                .iter()
+                .any(|letter| replay_table(letter) == Some(WorkTable::Inbox)),
+        )
+        .bind(tx.capabilities().recovery().follows_message);
+
+    Some(ask)
+}
+
+/// Reads these dead letters as members of their streams, together with the other open dead letters
+/// there.
+pub async fn stream_letters(
+    tx: &mut ReadTx<'_>,
+    letters: &[&DeadLetter],
+) -> Result<Vec<StreamLetter>> {
+    let Some(ask) = ask_stream_letters(tx, letters) else {
+        return Ok(Vec::new());
+    };
+
+    let rows: Vec<StreamLetterRow> = tx
+        .rows("look for earlier dead letters in the streams", ask)
+        .await?;
+    Ok(rows
+        .into_iter()
+        .filter_map(StreamLetterRow::into_letter)
+        .collect())
+}
+
+#[derive(FromRow)]
+struct LaterEventsRow {
+    dead_letter_id: Uuid,
+    is_stored: bool,
+    waits: bool,
+    waits_unsequenced: bool,
+    follows_requeued: bool,
+}
+
+/// Looks for the events that follow received events which are not stored yet. Each dead letter
+/// comes with the time at which its message was received, if that is known.
+pub async fn later_events(
+    tx: &mut ReadTx<'_>,
+    letters: Vec<(Uuid, Option<Instant>)>,
+) -> Result<BTreeMap<Uuid, LaterEvents>> {
+    if letters.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let (ids, received_at): (Vec<Uuid>, Vec<Option<Instant>>) = letters.into_iter().unzip();
+    let ask = statement(LATER_EVENTS).bind(ids).bind(received_at);
+    let rows: Vec<LaterEventsRow> = tx.rows("look for later events in the streams", ask).await?;
+
+    let later = |LaterEventsRow {
+                     dead_letter_id,
+                     is_stored,
+                     waits,
+                     waits_unsequenced,
+                     follows_requeued,
+                 }| {
+        (
+            dead_letter_id,
+            LaterEvents {
+                is_stored,
+                waits,
+                waits_unsequenced,
+                follows_requeued,
+            },
+        )
+    };
+
+    Ok(rows.into_iter().map(later).collect())
+}

@@ -1,0 +1,268 @@
+//! Dead letter totals from a single scan: by status, reason and time, and how many need an
+//! operator.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sqlx::postgres::PgRow;
+use sqlx::postgres::types::PgInterval;
+use sqlx::{FromRow, Row};
+
+use crate::base::instant::Instant;
+use crate::domain::dead_letter::{Next, RecoveryRules};
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::partial_reads::{self, Part};
+
+queries! {
+    TOTALS = [include_str!("totals/totals.sql")], needs: ["wh_dead_letters"];
+}
+
+/// How many hours the hourly counts cover.
+pub const HOURS: usize = 24;
+
+/// Dead letters that share all attributes that determine what happens to them next.
+#[derive(Clone, Copy, Debug)]
+struct Bucket {
+    status: RecoveryStatus,
+    reason: FailureReason,
+    next: Next,
+    /// Whether the service recovers them at its first scan after the time in [`Next`].
+    comes_back: bool,
+    hours_ago: Option<usize>,
+    count: i64,
+    oldest: Instant,
+    newest: Instant,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct StatusCount {
+    pub status: RecoveryStatus,
+    pub count: i64,
+    pub oldest: Instant,
+    pub newest: Instant,
+}
+
+#[derive(Clone, Debug)]
+pub struct DeadLetterTotals {
+    buckets: Vec<Bucket>,
+    rules: RecoveryRules,
+}
+
+/// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period.
+/// Set `by_hour` to use [`DeadLetterTotals::by_hour`].
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    within: Option<Duration>,
+    by_hour: bool,
+) -> Result<DeadLetterTotals> {
+    const DOING: &str = "count the dead letters";
+
+    tx.capabilities().require_dead_letters()?;
+    let [rows] = tx.batch(DOING, [ask(tx, within, by_hour)]).await?;
+    let rules = tx.capabilities().recovery();
+    let buckets = read::<BucketRow>(DOING, &rows)?
+        .into_iter()
+        .map(|line| line.judged(rules))
+        .collect();
+
+    Ok(DeadLetterTotals { buckets, rules })
+}
+
+/// The query behind [`count`], for batching.
+pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
+    if !tx.capabilities().dead_letters() {
+        return statement(NOTHING);
+    }
+
+    let within = within.map(|within| PgInterval {
+        microseconds: i64::try_from(within.as_micros()).unwrap_or(i64::MAX),
+        ..PgInterval::default()
+    });
+
+    statement(TOTALS)
+        .bind(within)
+        .bind(by_hour)
+        .up_to(partial_reads::cut(tx, Part::DeadLetters))
+}
+
+impl DeadLetterTotals {
+    pub fn by_status(&self) -> Vec<StatusCount> {
+        let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
+        for Bucket {
+            status,
+            count,
+            oldest,
+            newest,
+            ..
+        } in self.buckets.iter().copied()
+        {
+            counts
+                .entry(status)
+                .and_modify(|known| {
+                    known.count += count;
+                    known.oldest = known.oldest.min(oldest);
+                    known.newest = known.newest.max(newest);
+                })
+                .or_insert(StatusCount {
+                    status,
+                    count,
+                    oldest,
+                    newest,
+                });
+        }
+
+        counts.into_values().collect()
+    }
+
+    /// Counts by failure reason, largest first. Excludes dead letters that are recovered, given up
+    /// or back in their queues.
+    pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
+        let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
+        let statuses = unrecovered(self.rules);
+        for bucket in self
+            .buckets
+            .iter()
+            .filter(|bucket| statuses.contains(&bucket.status))
+        {
+            *counts.entry(bucket.reason).or_default() += bucket.count;
+        }
+
+        let mut counts: Vec<_> = counts.into_iter().collect();
+        counts.sort_by_key(|(reason, count)| (std::cmp::Reverse(*count), *reason));
+        counts
+    }
+
+    /// Counts what `--status undecided` finds.
+    pub fn undecided(&self) -> i64 {
+        self.sum(|bucket| is_undecided(bucket.next))
+    }
+
+    /// How many undecided dead letters the service will recover by itself.
+    pub fn retried_automatically(&self) -> i64 {
+        self.sum(|bucket| bucket.comes_back)
+    }
+
+    /// Counts what `--status needs-decision` finds.
+    pub fn needing_decision(&self) -> i64 {
+        self.undecided() - self.retried_automatically()
+    }
+
+    /// Counts what `--status held-by-operator` finds, and says when the oldest was dead-lettered.
+    pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
+        let is_held = |bucket: &Bucket| bucket.next == Next::Held;
+        let oldest = self
+            .buckets
+            .iter()
+            .filter(|bucket| is_held(bucket))
+            .map(|bucket| bucket.oldest)
+            .min()?;
+
+        Some((self.sum(is_held), oldest))
+    }
+
+    /// How many were dead-lettered in each of the last [`HOURS`] hours, the oldest first.
+    pub fn by_hour(&self) -> [i64; HOURS] {
+        let mut hours = [0; HOURS];
+        for bucket in &self.buckets {
+            if let Some(hour) = bucket
+                .hours_ago
+                .and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?))
+            {
+                *hour += bucket.count;
+            }
+        }
+        hours
+    }
+
+    /// When the last one was dead-lettered.
+    pub fn last(&self) -> Option<Instant> {
+        self.buckets.iter().map(|bucket| bucket.newest).max()
+    }
+
+    fn sum(&self, which: impl Fn(&Bucket) -> bool) -> i64 {
+        self.buckets
+            .iter()
+            .filter(|bucket| which(bucket))
+            .map(|bucket| bucket.count)
+            .sum()
+    }
+}
+
+/// The statuses of dead letters that are not recovered, given up or back in their queues.
+pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
+    let mut statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::HELD];
+    if !rules.follows_message {
+        statuses.push(RecoveryStatus::RECOVERING);
+    }
+    statuses
+}
+
+/// The same condition as in `service/dead_letters/passing.sql`.
+fn is_undecided(next: Next) -> bool {
+    !matches!(
+        next,
+        Next::Held | Next::GivenUp | Next::InQueue | Next::Done
+    )
+}
+
+struct BucketRow {
+    status: RecoveryStatus,
+    disposition: Disposition,
+    recovered: bool,
+    reason: FailureReason,
+    recovery_attempts: i32,
+    source_table: String,
+    hours_ago: Option<i32>,
+    count: i64,
+    oldest: Instant,
+    newest: Instant,
+}
+
+impl FromRow<'_, PgRow> for BucketRow {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
+            disposition: Disposition::from_i32(row.try_get("disposition")?),
+            recovered: row.try_get("recovered")?,
+            reason: FailureReason::from_i32(row.try_get("failure_reason")?),
+            recovery_attempts: row.try_get("recovery_attempts")?,
+            source_table: row.try_get("source_table")?,
+            hours_ago: row.try_get("hours_ago")?,
+            count: row.try_get("count")?,
+            oldest: row.try_get("oldest")?,
+            newest: row.try_get("newest")?,
+        })
+    }
+}
+
+impl BucketRow {
+    fn judged(self, rules: RecoveryRules) -> Bucket {
+        let next = Next::of(
+            self.status,
+            self.disposition,
+            self.recovered,
+            &self.source_table,
+            None,
+            rules,
+        );
+
+        let step = next_step(self.reason, self.recovery_attempts);
+        let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
+        Bucket {
+            status: self.status,
+            reason: self.reason,
+            next,
+            comes_back,
+            hours_ago: self.hours_ago.and_then(|ago| usize::try_from(ago).ok()),
+            count: self.count,
+            oldest: self.oldest,
+            newest: self.newest,
+        }
+    }
+}

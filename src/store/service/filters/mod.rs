@@ -1,0 +1,159 @@
+//! Binds filters to SQL.
+//!
+//! Each table's filter is defined once, in a `passing*.sql` file that comes first in other
+//! statements, so lists, counts and changes see the same rows.
+
+pub mod verdict_filter;
+
+use serde_json::{Value, json};
+use sqlx::types::Json;
+
+use self::verdict_filter::Admitted;
+use super::partial_reads::{self, Part};
+use crate::base::glob::Glob;
+use crate::base::instant::Instant;
+use crate::base::json_path::WhereClause;
+use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
+use crate::domain::recovery_policy::recoveries;
+use crate::store::postgres::depth::Cut;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+/// The facts about the service that are needed to evaluate a dead letter filter.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::store) struct FilterContext {
+    /// The server's clock.
+    now: Instant,
+    recovery: RecoveryRules,
+    cut: Option<Cut>,
+}
+
+impl FilterContext {
+    pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
+        Self {
+            now: tx.now(),
+            recovery: tx.capabilities().recovery(),
+            cut: partial_reads::cut(tx, Part::DeadLetters),
+        }
+    }
+}
+
+/// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that
+/// SQL cannot evaluate.
+pub(in crate::store) fn dead_letters(
+    sql: Query,
+    filter: &DeadLetterFilter,
+    admitted: &Admitted,
+    seen: FilterContext,
+) -> Statement {
+    messages(sql, &filter.messages, seen.now, seen.cut)
+        .bind(any(filter
+            .tables
+            .iter()
+            .map(|table| table.wh_name())
+            .collect()))
+        .bind(any(filter
+            .statuses
+            .iter()
+            .map(|status| status.as_i32())
+            .collect()))
+        .bind(any(filter.generations.clone()))
+        .bind(admitted.0.clone())
+        .bind(seen.recovery.follows_message)
+        .bind(recoveries())
+}
+
+/// Like [`dead_letters`], with a filter that every dead letter passes.
+pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
+    dead_letters(
+        sql,
+        &DeadLetterFilter::default(),
+        &Admitted::ANY,
+        FilterContext::by(tx),
+    )
+}
+
+/// Like [`dead_letters`], for work rows. `now` is the server's clock.
+pub(in crate::store) fn work_rows(
+    sql: Query,
+    filter: &WorkFilter,
+    admitted: &Admitted,
+    now: Instant,
+) -> Statement {
+    work_rows_up_to(sql, filter, admitted, now, None)
+}
+
+/// Like [`work_rows`], but the scan of the outbox stops at `cut`.
+pub(super) fn work_rows_up_to(
+    sql: Query,
+    filter: &WorkFilter,
+    admitted: &Admitted,
+    now: Instant,
+    cut: Option<Cut>,
+) -> Statement {
+    messages(sql, &filter.messages, now, cut)
+        .bind(any(filter
+            .tables
+            .iter()
+            .map(|table| table.wh_name())
+            .collect()))
+        .bind(likes(&filter.handlers))
+        .bind(filter.failed_only)
+        .bind(admitted.0.clone())
+}
+
+fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
+    statement(sql)
+        .up_to(cut)
+        .bind(any(filter
+            .failure_reasons
+            .iter()
+            .map(|reason| reason.as_i32())
+            .collect()))
+        .bind(likes(&filter.message_types))
+        .bind(likes(&filter.destinations))
+        .bind(likes(&filter.perspectives))
+        .bind(any(filter.stream_ids.clone()))
+        .bind(any(filter
+            .error_contains
+            .iter()
+            .map(|text| contains(text))
+            .collect()))
+        .bind(any(filter.error_matches.clone()))
+        .bind(filter.attempts.least)
+        .bind(filter.attempts.most)
+        .bind(filter.never_attempted)
+        .bind(filter.older_than.as_ref().map(|bound| bound.fix(now)))
+        .bind(filter.newer_than.as_ref().map(|bound| bound.fix(now)))
+        .bind(conditions(&filter.conditions))
+}
+
+/// Turns an empty list into `None`, which means no condition.
+pub(in crate::store) fn any<T>(values: Vec<T>) -> Option<Vec<T>> {
+    (!values.is_empty()).then_some(values)
+}
+
+fn likes(globs: &[Glob]) -> Option<Vec<String>> {
+    any(globs.iter().map(Glob::to_like).collect())
+}
+
+/// A pattern for LIKE that finds the text anywhere.
+pub(super) fn contains(text: &str) -> String {
+    format!(
+        "%{}%",
+        text.replace('\\', "\\\\")
+            .replace('%', "\\%")
+            .replace('_', "\\_")
+    )
+}
+
+/// The conditions of `--where` for `jsonb_to_recordset`.
+pub(in crate::store) fn conditions(clauses: &[WhereClause]) -> Option<Json<Value>> {
+    let clauses: Vec<Value> = clauses
+        .iter()
+        .map(|clause| json!({"path": clause.stored_path(), "value": clause.value}))
+        .collect();
+    any(clauses).map(|clauses| Json(Value::Array(clauses)))
+}

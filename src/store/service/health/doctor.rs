@@ -1,0 +1,247 @@
+//! The queries behind `doctor`: server, session, functions, indexes and inconsistent rows.
+
+use std::collections::BTreeSet;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::index_advice::{Index, RecommendedIndex, WANTED};
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::partial_reads::{self, Part};
+
+queries! {
+    SERVER = [include_str!("doctor/server.sql")];
+    FUNCTIONS = [include_str!("doctor/functions.sql")];
+    INDEXES = [include_str!("doctor/indexes.sql")];
+
+    // Dead letters that are in the service's schema and in public (facts §0, migration 105).
+    TWIN_DEAD_LETTERS = ["
+        SELECT count(*) AS twins,
+               count(*) FILTER (WHERE twin.recovered_at IS NULL) AS unrecovered_in_public
+        FROM wh_dead_letters AS d
+        JOIN public.wh_dead_letters AS twin USING (dead_letter_id)"],
+        needs: ["wh_dead_letters", "public.wh_dead_letters"];
+
+    // Inbox rows that can never be claimed, because they have no state row (facts §1.3): how many,
+    // and the earliest.
+    STATELESS_INBOX = ["
+        WITH stateless AS (
+            SELECT i.message_id, i.received_at FROM stateless_inbox AS i
+        )
+        SELECT (SELECT count(*) FROM stateless) AS count,
+               ARRAY(SELECT s.message_id FROM stateless AS s ORDER BY s.received_at, s.message_id LIMIT 5) AS earliest"],
+        needs: ["wh_inbox_state"];
+
+    // Counts waiting outbox rows without a position and returns the earliest. A comparison with the
+    // last published position never shows them as published, so they may be published twice
+    // (facts §4).
+    UNPLACED_OUTBOX = ["
+        WITH unplaced AS (
+            SELECT w.message_id, w.created_at FROM outbox_part AS w WHERE w.processed_at IS NULL AND w.emission_position IS NULL
+        )
+        SELECT (SELECT count(*) FROM unplaced) AS count,
+               ARRAY(SELECT u.message_id FROM unplaced AS u ORDER BY u.created_at, u.message_id LIMIT 5) AS earliest"],
+        needs: ["wh_outbox.emission_position"];
+}
+
+/// The server and the session.
+#[derive(Clone, Debug, FromRow)]
+pub struct Server {
+    pub version: String,
+    /// 150014 for 15.14.
+    pub version_number: i32,
+    pub tls: bool,
+    /// For example `TLSv1.3`.
+    pub tls_version: Option<String>,
+    pub tls_cipher: Option<String>,
+    /// Whether the connection uses a Unix socket.
+    pub local: bool,
+    /// The role that the session acts as.
+    pub role: String,
+    pub superuser: bool,
+    /// Whether the server is a standby.
+    pub in_recovery: bool,
+    /// Whether transactions of this session refuse changes by default.
+    pub read_only: bool,
+    /// Whether this role can see the sessions of other roles.
+    pub sees_sessions: bool,
+    /// The server's clock when it answered.
+    pub clock: Instant,
+}
+
+pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
+    tx.row("read the server settings", statement(SERVER)).await
+}
+
+/// A function of the service with the arguments of each overload.
+#[derive(Clone, Debug, FromRow)]
+pub struct Function {
+    pub name: String,
+    pub overloads: Vec<String>,
+}
+
+/// Functions that commands call, directly or indirectly (facts §3).
+const CALLED: [&str; 14] = [
+    "_notify_debounced",
+    "calculate_instance_rank",
+    "compute_dead_letter_fingerprint",
+    "compute_partition",
+    "current_dead_letter_fingerprint_version",
+    "fetch_dead_letters_due",
+    "mark_dead_letter_holding",
+    "mark_dead_letter_permanently_failed",
+    "move_to_dead_letters",
+    "notify_instance_owners",
+    "notify_instance_owners_with_payload",
+    "recover_dead_letter",
+    "reset_dead_letters_for_generation",
+    "schedule_next_dead_letter_attempt",
+];
+
+/// Functions required for changing dead letters.
+pub const REQUIRED: [&str; 5] = [
+    "compute_partition",
+    "mark_dead_letter_holding",
+    "mark_dead_letter_permanently_failed",
+    "move_to_dead_letters",
+    "schedule_next_dead_letter_attempt",
+];
+
+/// Lists the service's existing functions with their overloads.
+pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
+    let service = tx.capabilities().service.clone();
+    let shared = tx.capabilities().dead_letters_in_public;
+    let functions = statement(FUNCTIONS)
+        .bind(CALLED.map(str::to_owned).to_vec())
+        .bind(service)
+        .bind(shared);
+    tx.rows("read the service's functions", functions).await
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Indexes {
+    /// Missing indexes that our queries would use, each with its table's quoted name.
+    pub missing: Vec<(RecommendedIndex, String)>,
+    /// Indexes left by a failed build. They have a cost but are never used.
+    pub invalid: Vec<String>,
+}
+
+#[derive(FromRow)]
+struct IndexRow {
+    table: String,
+    relation: String,
+    index: Option<String>,
+    columns: Vec<String>,
+    predicate: Option<String>,
+    valid: bool,
+}
+
+/// Compares the existing indexes with those that our queries need.
+pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
+    let wanted: Vec<RecommendedIndex> = WANTED
+        .into_iter()
+        .filter(|wanted| is_wanted(tx, wanted))
+        .collect();
+    let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
+    let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
+    let indexes = statement(INDEXES).bind(tables);
+    let found: Vec<IndexRow> = tx.rows("read the indexes", indexes).await?;
+    let serves = |wanted: &RecommendedIndex| {
+        found.iter().filter(|found| found.valid).any(|found| {
+            wanted.served_by(&Index {
+                table: found.table.clone(),
+                columns: found.columns.clone(),
+                predicate: found.predicate.clone(),
+            })
+        })
+    };
+
+    let relation = |wanted: &RecommendedIndex| {
+        found
+            .iter()
+            .find(|found| found.table == wanted.table)
+            .map(|found| found.relation.clone())
+    };
+
+    let missing = wanted
+        .iter()
+        .filter(|wanted| !serves(wanted))
+        .filter_map(|wanted| relation(wanted).map(|relation| (*wanted, relation)))
+        .collect();
+    let invalid = found
+        .iter()
+        .filter(|found| !found.valid)
+        .filter_map(|found| found.index.clone())
+        .collect();
+
+    Ok(Indexes { missing, invalid })
+}
+
+/// Whether the index applies to this schema. The table must have its columns, and where projections
+/// count `failures`, no index on `attempts` is needed (facts §1.4).
+fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
+    let has = |column| tx.capabilities().column(wanted.table, column);
+    let superseded = wanted.columns == ["attempts"] && has("failures");
+    wanted.columns.iter().all(|column| has(column))
+        && !superseded
+        && (!wanted.waiting || has("processed_at"))
+}
+
+/// Dead letters that are in the service's schema and in public.
+#[derive(Clone, Debug, FromRow)]
+pub struct Twins {
+    pub twins: i64,
+    /// How many are still unrecovered in public.
+    pub unrecovered_in_public: i64,
+}
+
+/// Returns `None` if dead letters are stored in only one schema.
+pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
+    if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
+        return Ok(None);
+    }
+
+    let twins = statement(TWIN_DEAD_LETTERS);
+    tx.row(
+        "compare the service's dead letters with those in public",
+        twins,
+    )
+    .await
+    .map(Some)
+}
+
+#[derive(Clone, Debug, FromRow)]
+pub struct OddRows {
+    pub count: i64,
+    /// The earliest few of them.
+    pub earliest: Vec<Uuid>,
+}
+
+/// Finds inbox rows without a state row. Returns `None` if the inbox is a single table.
+pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
+    if !tx.capabilities().split_inbox() {
+        return Ok(None);
+    }
+    let find = statement(STATELESS_INBOX);
+    tx.row("look for inbox rows without a state row", find)
+        .await
+        .map(Some)
+}
+
+/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no
+/// positions, or if only a part of the table was read and no such row was in it.
+pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
+    if !tx.capabilities().column("wh_outbox", "emission_position") {
+        return Ok(None);
+    }
+
+    let is_part = partial_reads::narrow(tx, Part::Outbox).await;
+    let find = statement(UNPLACED_OUTBOX).up_to(partial_reads::cut(tx, Part::Outbox));
+    let found: OddRows = tx
+        .row("look for outbox rows without a position", find)
+        .await?;
+    Ok((found.count > 0 || !is_part).then_some(found))
+}

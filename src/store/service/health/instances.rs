@@ -1,0 +1,73 @@
+//! The service's instances. This is the only place that decides which are alive.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::diagnosis::InstanceFacts;
+use crate::error::Result;
+use crate::store::postgres::failure::RULE;
+use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    ALIVE_BY_RULE = [include_str!("instances/alive_by_rule.sql")], needs: ["function wh_instance_is_live"];
+    ALIVE_BY_SIGNS = [include_str!("instances/alive_by_signs.sql")];
+    OTHERS_WORK = [include_str!("instances/others_work.sql")];
+}
+
+columns!(InstanceFacts {
+    instance_id,
+    host_name,
+    live,
+    started_at,
+    last_heartbeat_at,
+    liveness_window_seconds
+});
+
+/// All registered instances, latest heartbeat first.
+pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
+    let ask = ask(tx);
+    let [instances] = tx.batch(DOING, [ask]).await?;
+    read(DOING, &instances)
+}
+
+pub(in crate::store) const DOING: &str = "list the instances";
+
+/// The query behind [`list`], for batching. If the service has a liveness function, that function
+/// alone decides.
+pub fn ask(tx: &ReadTx<'_>) -> Statement {
+    statement(if tx.capabilities().function(RULE) {
+        ALIVE_BY_RULE
+    } else {
+        ALIVE_BY_SIGNS
+    })
+}
+
+pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
+    Ok(live_among(list(tx).await?).collect())
+}
+
+pub(in crate::store) fn live_among(instances: Vec<InstanceFacts>) -> impl Iterator<Item = Uuid> {
+    instances
+        .into_iter()
+        .filter(|instance| instance.live)
+        .map(|instance| instance.instance_id)
+}
+
+#[derive(FromRow)]
+struct Busy {
+    others_work: bool,
+}
+
+/// Whether other programs may have used this server within `lately`. Sessions of other roles count
+/// as active if we cannot inspect them.
+pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
+    let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
+    Ok(tx
+        .row::<Busy>("check whether other instances are working", ask)
+        .await?
+        .others_work)
+}

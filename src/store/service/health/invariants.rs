@@ -1,0 +1,306 @@
+//! Checks invariants, both configured and built in.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde_json::Value;
+use sqlx::FromRow;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::invariant::{self, BuiltIn, Invariant, Violation, merged, violations};
+use crate::domain::message;
+use crate::error::{Error, ExitStatus, Result};
+use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::configured::{self, ConfiguredQuery};
+use crate::store::service::schema::capabilities::Capabilities;
+use crate::store::service::{service_settings, streams};
+
+queries! {
+    // The messages among these that a receptor has handled since a time. No index serves this, so
+    // it is read only while the table is small (see service/messages/unsearched.sql).
+    // $1 messages  $2 since
+    pub(in crate::store) RECEPTORS = ["
+        SELECT DISTINCT r.event_id AS id
+        FROM wh_receptor_processing AS r
+        WHERE r.event_id = ANY ($1) AND r.completed_at >= $2 AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
+        needs: ["wh_receptor_processing.event_id"];
+
+    // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
+    // $1 limit
+    INBOX_WITHOUT_STATE = ["
+        SELECT i.message_id::text AS key,
+               jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id, 'received_at', i.received_at) AS details
+        FROM stateless_inbox AS i
+        ORDER BY i.received_at, i.message_id
+        LIMIT $1"],
+        needs: ["wh_inbox_state"];
+
+    IN_TWO_PLACES = [include_str!("invariants/in_two_places.sql")],
+        needs: ["wh_dead_letters", "public.wh_dead_letters"];
+    LEASES = [include_str!("invariants/leases.sql")];
+    PERSPECTIVE_EVENT_WITHOUT_EVENT = [include_str!("invariants/perspective_event_without_event.sql")];
+    PARKED = [include_str!("invariants/parked.sql")];
+    TWO_INCARNATIONS = [include_str!("invariants/two_incarnations.sql")], needs: ["wh_dead_letters"];
+
+    // Work rows that were claimed more often than the cap allows and never reported an error
+    // (facts §3.3). $1 limit  $2 the cap
+    PAST_CAP = ["
+        SELECT w.id::text AS key,
+               jsonb_build_object('table', w.name, 'stream_id', w.stream_id, 'attempts', w.attempts) AS details
+        FROM work AS w
+        WHERE w.processed_at IS NULL AND w.attempts > $2 AND (w.status & 32768) = 0 AND w.error IS NULL
+        LIMIT $1"];
+
+    DELETION = [include_str!("invariants/deletion.sql")];
+    BLOCKED_FOR_EVER = [include_str!("invariants/blocked_for_ever.sql")];
+    RECOVERED_PROJECTION = [include_str!("invariants/recovered_projection.sql")], needs: ["wh_dead_letters"];
+
+    // Lists the message types that have a handler. A registry with only perspectives says nothing
+    // about what receptors handle.
+    HANDLED = ["
+        SELECT DISTINCT a.message_type AS text
+        FROM wh_message_associations AS a
+        WHERE EXISTS (SELECT FROM wh_message_associations AS other WHERE other.association_type <> 'perspective')"],
+        needs: ["wh_message_associations"];
+
+    RECOVERED_INBOX = [include_str!("invariants/recovered_inbox.sql")], needs: ["wh_dead_letters"];
+}
+
+/// The maximum number of rows read per query. Nothing is known about rows beyond it.
+const MAX_ROWS: i64 = 10_000;
+/// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is
+/// used if that is shorter.
+const MARGIN: Duration = Duration::from_secs(86_400);
+
+#[derive(Clone, Debug)]
+pub struct Answer {
+    /// One violation per key.
+    pub violations: Vec<Violation>,
+    /// Whether all violations were read.
+    pub complete: bool,
+    /// The server's time of the snapshot.
+    pub at: Instant,
+}
+
+/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the
+/// default timeout.
+///
+/// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction,
+/// so give each invariant its own.
+pub async fn ask(
+    tx: &mut ReadTx<'_>,
+    invariant: &Invariant,
+    limit: Duration,
+) -> Result<Option<Answer>> {
+    let at = tx.now();
+    let limit = invariant.timeout.unwrap_or(limit);
+    let (found, read) = match &invariant.query {
+        invariant::Query::Configured(sql) => {
+            let query = ConfiguredQuery {
+                sql,
+                arguments: &[],
+                limit: MAX_ROWS,
+                timeout: Some(limit),
+            };
+            let rows = configured::rows(tx, "run its query", query).await?;
+            let count = rows.len();
+
+            (violations(rows), count)
+        }
+        invariant::Query::BuiltIn(built_in) => {
+            if !applies(*built_in, tx.capabilities()) {
+                return Ok(None);
+            }
+            tx.limit(limit).await?;
+            let ViolationScan { violations, read } = look(tx, *built_in).await?;
+            (merged(violations), read)
+        }
+    };
+    let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
+    let partial_view = tx.capabilities().partial_view;
+
+    if partial_view && violations.is_empty() {
+        return Err(Error::new(
+            ExitStatus::Forbidden,
+            "no violation is visible, but rows may be hidden",
+        ));
+    }
+
+    Ok(Some(Answer {
+        violations,
+        complete: !partial_view && (read as i64) < MAX_ROWS,
+        at,
+    }))
+}
+
+/// Whether the schema has what the invariant checks.
+pub fn applies(built_in: BuiltIn, capabilities: &Capabilities) -> bool {
+    match built_in {
+        BuiltIn::InboxWithoutState => capabilities.split_inbox(),
+        BuiltIn::RecoveredButNowhere | BuiltIn::TwoUnrecoveredIncarnations => {
+            capabilities.dead_letters()
+        }
+        BuiltIn::DeadLetterInTwoPlaces => {
+            capabilities.dead_letters()
+                && !capabilities.dead_letters_in_public
+                && capabilities.service != "public"
+                && capabilities.dead_letters_left_in_public
+        }
+        BuiltIn::ParkedPastUntil => capabilities.operator_schema,
+        BuiltIn::LeaseOfGoneInstance
+        | BuiltIn::PerspectiveEventWithoutEvent
+        | BuiltIn::PastCapWithoutError
+        | BuiltIn::StreamBlockedForEver
+        | BuiltIn::InboxAboutToBeDeleted => true,
+    }
+}
+
+#[derive(FromRow)]
+struct ViolationRow {
+    key: String,
+    details: Json<Value>,
+}
+
+impl From<ViolationRow> for Violation {
+    fn from(found: ViolationRow) -> Self {
+        Self {
+            key: found.key,
+            saga_id: None,
+            details: found.details.0,
+        }
+    }
+}
+
+const DOING: &str = "look for violations";
+
+/// Violations and the number of rows read. If that number reaches the limit, there may be more.
+#[derive(Default)]
+struct ViolationScan {
+    violations: Vec<Violation>,
+    read: usize,
+}
+
+async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
+    let one = |sql: Query| statement(sql).bind(MAX_ROWS);
+    match built_in {
+        BuiltIn::InboxWithoutState => found(tx, one(INBOX_WITHOUT_STATE)).await,
+        BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
+        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(IN_TWO_PLACES)).await,
+        BuiltIn::LeaseOfGoneInstance => {
+            let held = streams::circumstances(tx)
+                .await?
+                .instances_needing_no_operator();
+            found(tx, one(LEASES).bind(held)).await
+        }
+        BuiltIn::PerspectiveEventWithoutEvent => {
+            found(tx, one(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await
+        }
+        BuiltIn::ParkedPastUntil => {
+            let service = tx.capabilities().service.clone();
+            found(tx, one(PARKED).bind(service)).await
+        }
+        BuiltIn::TwoUnrecoveredIncarnations => found(tx, one(TWO_INCARNATIONS)).await,
+        BuiltIn::PastCapWithoutError => found(tx, one(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await,
+        BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
+        BuiltIn::InboxAboutToBeDeleted => {
+            let retention = service_settings::stuck_inbox_retention(tx).await?;
+            let before = tx
+                .now()
+                .saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
+            found(tx, one(DELETION).bind(before).bind(retention.as_secs_f64())).await
+        }
+    }
+}
+
+async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
+    let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
+    Ok(ViolationScan {
+        read: rows.len(),
+        violations: rows.into_iter().map(Violation::from).collect(),
+    })
+}
+
+#[derive(FromRow)]
+struct Parked {
+    #[sqlx(flatten)]
+    found: ViolationRow,
+    metadata: AnyDepth,
+}
+
+/// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
+async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
+    let grouped = tx.capabilities().grouped_rows_block();
+    let find = statement(BLOCKED_FOR_EVER).bind(MAX_ROWS).bind(grouped);
+    let parked: Vec<Parked> = tx.rows(DOING, find).await?;
+    let read = parked.len();
+    let once = parked
+        .into_iter()
+        .filter(|row| message::at_most_once(&row.metadata.0).is_some());
+
+    Ok(ViolationScan {
+        violations: once.map(|row| row.found.into()).collect(),
+        read,
+    })
+}
+
+#[derive(FromRow)]
+struct Recovered {
+    #[sqlx(flatten)]
+    found: ViolationRow,
+    message_id: Uuid,
+    recovered_at: Instant,
+}
+
+#[derive(FromRow)]
+struct Text {
+    text: String,
+}
+
+/// Finds recovered messages that are known to be lost.
+///
+/// Processed rows are deleted just like lost ones, so only two cases are certain: a projection
+/// whose cursor shows no matching activity since, and an inbox row whose type has no handler
+/// (facts §6.11).
+async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
+    let capabilities = tx.capabilities();
+    let associations = capabilities.table("wh_message_associations");
+    let receptors = capabilities.column("wh_receptor_processing", "event_id");
+    let mut lost = ViolationScan::default();
+    if capabilities.table("wh_perspective_cursors") {
+        lost = found(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
+    }
+    if !associations {
+        return Ok(lost);
+    }
+
+    let handled: Vec<Text> = tx.rows(DOING, statement(HANDLED)).await?;
+    let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
+
+    // An empty registry proves nothing about any type.
+    if handled.is_empty() {
+        return Ok(lost);
+    }
+
+    let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
+    let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
+    lost.read = lost.read.max(gone.len());
+
+    let mut ran = BTreeSet::<Uuid>::new();
+    if let (true, Some(since)) = (receptors, gone.iter().map(|row| row.recovered_at).min()) {
+        let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
+        let find = statement(RECEPTORS).bind(ids).bind(since);
+        ran = tx.ids(DOING, find).await?;
+    }
+
+    let gone = gone
+        .into_iter()
+        .filter(|row| !ran.contains(&row.message_id));
+    lost.violations.extend(gone.map(|row| row.found.into()));
+    Ok(lost)
+}

@@ -1,0 +1,152 @@
+//! Reads the symptoms of problems in the service itself. A topic is skipped if the schema lacks
+//! what it needs, or if the role may not read that.
+
+pub mod doctor;
+pub mod incident;
+pub mod instances;
+pub mod invariants;
+pub mod throughput;
+pub mod visibility;
+
+use uuid::Uuid;
+
+use super::streams::delays;
+use crate::domain::diagnosis::{Circumstances, Symptoms, Topic};
+use crate::error::Result;
+use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    ROLES = [include_str!("roles.sql")], needs: ["wh_role_assignments", "function wh_role_is_held"];
+    SCHEDULES = [include_str!("schedules.sql")], needs: ["wh_schedules"];
+    EVENT_BODIES = [include_str!("event_bodies.sql")], needs: ["wh_event_body"];
+    REWINDS = [include_str!("rewinds.sql")];
+    MAINTENANCE = [include_str!("maintenance.sql")],
+        needs: ["wh_settings", "wh_message_deduplication"];
+}
+
+pub(super) const ROLE_IS_HELD: &str = "wh_role_is_held";
+/// The functions of the service that the diagnosis calls.
+pub(super) const FUNCTIONS: [&str; 3] = [ROLE_IS_HELD, delays::MAY_CLAIM, delays::MAP_IS_VALID];
+
+/// How many rows a quick search reads of a table that has no suitable index.
+const QUICK_ROWS: i32 = 20_000;
+
+columns!(Symptoms {
+    count,
+    partial,
+    name,
+    since,
+    stream_id,
+    message_id,
+    attempts
+});
+
+/// How much to search for schedules, rewinds and projection items. The other topics always concern
+/// the whole service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Extent {
+    Quick,
+    Whole,
+    Stream(Uuid),
+}
+
+/// The query behind [`symptoms`], for prefetching.
+pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
+    let can_check = |tables: &[&str]| tables.iter().all(|table| tx.can_check(table));
+    let (stream, limit) = match extent {
+        Extent::Quick => (None, Some(QUICK_ROWS)),
+        Extent::Whole => (None, None),
+        Extent::Stream(stream) => (Some(stream), None),
+    };
+    let within = |query| statement(query).bind(stream).bind(limit);
+
+    match topic {
+        // It is read with the circumstances, because it also explains single rows.
+        Topic::PartitionMap => None,
+        Topic::Roles => (tx.can_call(ROLE_IS_HELD)
+            && can_check(&["wh_role_assignments", "wh_instance_evictions"]))
+        .then(|| statement(ROLES)),
+        Topic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
+        Topic::EventBodies => {
+            can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
+                .then(|| within(EVENT_BODIES))
+        }
+        Topic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
+        Topic::Maintenance => {
+            can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
+        }
+    }
+}
+
+/// The queries behind [`checkup`], for prefetching.
+pub fn ask_all(tx: &ReadTx<'_>, extent: Extent) -> Vec<Statement> {
+    Topic::ALL
+        .into_iter()
+        .filter_map(|topic| ask(tx, topic, extent))
+        .collect()
+}
+
+/// Returns `None` if the topic is skipped.
+pub async fn symptoms(
+    tx: &mut ReadTx<'_>,
+    topic: Topic,
+    extent: Extent,
+    around: &Circumstances,
+) -> Result<Option<Symptoms>> {
+    if topic == Topic::PartitionMap {
+        return Ok(around.partition_map_valid.map(|valid| Symptoms {
+            count: (!valid).into(),
+            ..Symptoms::default()
+        }));
+    }
+
+    let Some(question) = ask(tx, topic, extent) else {
+        return Ok(None);
+    };
+
+    let doing = format!("check {}", topic.name());
+    let [rows] = tx.batch(&doing, [question]).await?;
+    Ok(Some(read(&doing, &rows)?.pop().unwrap_or_default()))
+}
+
+/// Checks all topics. Prefetch [`ask_all`] first: that saves round trips, and a topic that fails
+/// doesn't affect the rest.
+pub async fn checkup(
+    tx: &mut ReadTx<'_>,
+    extent: Extent,
+    around: &Circumstances,
+) -> Result<Checkup> {
+    let mut checkup = Checkup::default();
+    checkup.notes.extend(
+        around
+            .all_instances_idle()
+            .map(|problem| problem.to_string()),
+    );
+
+    for topic in Topic::ALL {
+        match symptoms(tx, topic, extent, around).await {
+            Ok(symptoms) => {
+                let Some(problem) = symptoms.and_then(|found| topic.diagnose(&found, around))
+                else {
+                    continue;
+                };
+                checkup.notes.push(problem.to_string());
+                checkup.affected.push(topic);
+            }
+            Err(error) if tx.is_broken() => return Err(error),
+            Err(error) => checkup.notes.push(error.with_causes()),
+        }
+    }
+
+    Ok(checkup)
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Checkup {
+    /// Each problem with its remedy, most urgent first, and the error of each topic that could not
+    /// be checked.
+    pub notes: Vec<String>,
+    /// The topics that have a problem.
+    pub affected: Vec<Topic>,
+}

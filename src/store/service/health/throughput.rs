@@ -1,0 +1,27 @@
+//! The throughput of the tables, for the live view and the metrics.
+
+use sqlx::FromRow;
+
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    COUNTERS = [include_str!("throughput/counters.sql")];
+}
+
+/// The cumulative inserts and deletes of a table.
+#[derive(Clone, Debug, FromRow)]
+pub struct Counter {
+    pub table_name: String,
+    pub stored: i64,
+    pub taken: i64,
+}
+
+/// Reads the server's statistics for the work tables and dead letters.
+pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
+    let service = tx.capabilities().service.clone();
+    let home = tx.capabilities().dead_letter_home().to_owned();
+    let count = statement(COUNTERS).bind(service).bind(home);
+    tx.rows("read the server's counters", count).await
+}

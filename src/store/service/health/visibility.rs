@@ -1,0 +1,108 @@
+//! What keeps a session from seeing the service as it is: replication lag, row-level security and
+//! invalid text.
+
+use std::time::Duration;
+
+use crate::domain::standby::Standby;
+use crate::error::{Error, Result};
+use crate::store::postgres::failure::is_invalid_text;
+use crate::store::postgres::read::{ReadTx, columns};
+use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    STANDBY = [include_str!("visibility/standby.sql")];
+
+    // $1 service  $2 its dead letters are in public
+    FILTERED_TABLES = ["
+        SELECT n.nspname || '.' || c.relname AS name
+        FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
+        WHERE (n.nspname IN ($1::text, 'whizbang_operator') OR $2::boolean AND n.nspname = 'public')
+          AND c.relrowsecurity AND row_security_active(c.oid)
+        ORDER BY 1"];
+
+    SQL_ASCII = ["SELECT getdatabaseencoding() = 'SQL_ASCII' AS unchecked"];
+    INVALID_TEXT = [include_str!("visibility/invalid_text.sql")], needs: ["wh_dead_letters"];
+}
+
+columns!(Standby {
+    lag_seconds,
+    paused
+});
+
+/// The query behind [`standby`], for batching.
+///
+/// It is not part of each transaction's probe, because some managed servers refuse its functions.
+pub fn ask_standby(tx: &ReadTx<'_>) -> Vec<Statement> {
+    Vec::from_iter(tx.capabilities().standby.then(|| statement(STANDBY)))
+}
+
+/// Returns `None` on a primary.
+pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Option<Standby>> {
+    if !tx.capabilities().standby {
+        return Ok(None);
+    }
+    tx.optional("measure the standby's lag", statement(STANDBY))
+        .await
+}
+
+/// The tables in which row-level security applies to this role.
+pub async fn filtered_tables(tx: &mut ReadTx<'_>) -> Result<Vec<String>> {
+    let ask = statement(FILTERED_TABLES)
+        .bind(tx.service())
+        .bind(tx.capabilities().dead_letters_in_public);
+    let tables: Vec<(String,)> = tx.rows("look for row-level security", ask).await?;
+    Ok(tables.into_iter().map(|(name,)| name).collect())
+}
+
+/// Whether the database accepts any bytes as text.
+pub async fn is_sql_ascii(tx: &mut ReadTx<'_>) -> Result<bool> {
+    Ok(tx
+        .row::<(bool,)>("read the encoding", statement(SQL_ASCII))
+        .await?
+        .0)
+}
+
+/// Names some rows of a SQL_ASCII database that are not valid UTF-8. Returns `None` if they
+/// couldn't be searched.
+pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option<Vec<String>>> {
+    if !tx.capabilities().dead_letters() {
+        return Ok(None);
+    }
+
+    let rows = tx.rows_within::<(String,)>(
+        Some(limit),
+        "look for invalid text",
+        statement(INVALID_TEXT),
+    );
+
+    Ok(rows
+        .await?
+        .map(|rows| rows.into_iter().map(|(name,)| name).collect()))
+}
+
+impl Store {
+    /// Names the rows at fault if `error` was caused by invalid text. The server's own error
+    /// doesn't.
+    pub async fn blame_invalid_text(&mut self, error: Error) -> Error {
+        const SEARCH_LIMIT: Duration = Duration::from_secs(5);
+
+        if !is_invalid_text(&error) {
+            return error;
+        }
+
+        let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_LIMIT).await;
+        let found = self.read_each(search).await.unwrap_or_default();
+        let rows: Vec<String> = found.into_iter().flatten().flatten().collect();
+        if rows.is_empty() {
+            return error;
+        }
+
+        error
+            .hint(format!(
+                "these rows have text that is not valid UTF-8: {}",
+                rows.join(", ")
+            ))
+            .hint("correct their text with SQL, or use ids or a filter that leaves them out")
+    }
+}

@@ -1,0 +1,201 @@
+//! Finds the messages that share a correlation, and the rows that one service has of them.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant as Clock};
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::correlation::Correlation;
+use crate::domain::journey::{Event, Evidence};
+use crate::domain::trace::MessageTrace;
+use crate::error::Result;
+use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::read::{Decoded, ReadTx, columns};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::dead_letters::incarnations;
+use crate::store::service::work_rows;
+
+queries! {
+    MESSAGES = [include_str!("journey/messages.sql")];
+    DEAD_LETTERS = [include_str!("journey/dead_letters.sql")], needs: ["wh_dead_letters"];
+    EVENTS = [include_str!("journey/events.sql")];
+
+    // When each of these messages first arrived at the service.
+    // $1 messages
+    RECEIPTS = ["
+        SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d WHERE d.message_id = ANY ($1)"],
+        needs: ["wh_message_deduplication"];
+
+    // Finds the projection items of these events that became dead letters, using the stream index.
+    // $1 events
+    DEAD_PROJECTIONS = ["
+        SELECT DISTINCT d.source_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e WHERE e.event_id = ANY ($1::uuid[])))
+          AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])"],
+        needs: ["wh_dead_letters"];
+}
+
+/// How far before and after a message to search, in seconds. The range widens in steps, so that a
+/// busy service still yields the nearest messages.
+pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
+/// A search stops at this many rows.
+const ENOUGH: usize = 200;
+
+/// A message id, and a JSON array of its metadata and hops.
+type Headers = (Uuid, AnyDepth);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// Event store, outbox and inbox.
+    Messages,
+    DeadLetters,
+}
+
+#[derive(Debug, Default)]
+pub struct Related {
+    pub ids: BTreeSet<Uuid>,
+    /// The widest of [`REACHES`] that was searched in full, or 0.
+    pub reach: u64,
+}
+
+fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
+    let sql = match place {
+        Place::Messages => MESSAGES,
+        Place::DeadLetters => DEAD_LETTERS,
+    };
+    let quoted = Value::from(text).to_string();
+
+    statement(sql)
+        .bind(first)
+        .bind(last)
+        .bind(quoted[1..quoted.len() - 1].to_owned())
+        .bind(ENOUGH as i64)
+}
+
+/// The correlations of a message. A projection item has those of its event.
+pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
+    let id = trace.event_id().unwrap_or(trace.message_id);
+    let dead = trace.dead.iter().find(|row| row.letter.source_id == id);
+    let dead = dead.map(|row| (Place::DeadLetters, row.letter.dead_letter_id));
+    let mut found = Vec::new();
+    for (place, id) in [(Place::Messages, id)].into_iter().chain(dead) {
+        let find = headers(place, [id, id], "");
+        let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
+        found.extend(
+            rows.iter()
+                .flat_map(|(_, headers)| Correlation::all_in(&headers.0)),
+        );
+    }
+    Ok(found)
+}
+
+/// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an
+/// error.
+///
+/// No index finds a correlation, but ids begin with their time, so a range of the primary key
+/// bounds the search.
+pub async fn related(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    correlation: &Correlation,
+    around: i64,
+    end: Clock,
+) -> Result<Related> {
+    let first_id_at = |millis: i64| Uuid::from_u128((millis.clamp(0, (1 << 48) - 1) as u128) << 80);
+    let mut related = Related::default();
+    for reach in REACHES {
+        let left = end.saturating_duration_since(Clock::now());
+        // A shorter timeout could cancel the very statement that resets the limit.
+        if left < Duration::from_millis(20) {
+            break;
+        }
+
+        let millis = reach as i64 * 1_000;
+        let find = headers(
+            place,
+            [around - millis, around + millis + 1].map(first_id_at),
+            &correlation.id,
+        );
+        let Some(rows) = tx
+            .rows_within::<Headers>(Some(left), "search for the correlation", find)
+            .await?
+        else {
+            break;
+        };
+
+        let sharing = rows
+            .iter()
+            .filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
+        related.ids.extend(sharing.map(|(id, _)| *id));
+
+        if rows.len() == ENOUGH {
+            break;
+        }
+
+        related.reach = reach;
+    }
+
+    Ok(related)
+}
+
+/// The rows of some messages and of their projections.
+pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence> {
+    let doing = "follow the messages";
+    let of_messages = |sql: Query| statement(sql).bind(messages.to_vec());
+    let events: Vec<Event> = tx.rows(doing, of_messages(EVENTS)).await?;
+    let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
+    if tx.capabilities().table("wh_message_deduplication") {
+        receipts = Some(tx.rows(doing, of_messages(RECEIPTS)).await?);
+    }
+
+    let mut ids = messages.to_vec();
+    ids.extend(
+        events
+            .iter()
+            .flat_map(|event| event.projections.iter().copied()),
+    );
+
+    let mut dead = Vec::new();
+    if tx.capabilities().dead_letters() {
+        ids.extend(
+            tx.ids::<Vec<Uuid>>(doing, of_messages(DEAD_PROJECTIONS))
+                .await?,
+        );
+        dead = incarnations::of_messages(tx, &ids, false).await?;
+    }
+
+    let (dead, odd_dead) = Decoded::split(dead);
+    let (work, odd_work) = Decoded::split(
+        work_rows::by_id(tx, &ids)
+            .await?
+            .into_iter()
+            .map(|(_, row)| row)
+            .collect(),
+    );
+
+    Ok(Evidence {
+        service: tx.capabilities().service.clone(),
+        dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
+        now: tx.now(),
+        events,
+        receipts,
+        work,
+        dead,
+        unread: odd_work
+            .iter()
+            .chain(&odd_dead)
+            .map(ToString::to_string)
+            .collect(),
+    })
+}
+
+columns!(Event {
+    event_id,
+    event_type,
+    created_at,
+    projections
+});

@@ -1,0 +1,168 @@
+//! Identifies ids that are not of the kind a command expects.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::diagnosis::InstanceFacts;
+use crate::domain::other_id::OtherId;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::statement;
+use crate::store::service::health::instances;
+
+queries! {
+    // Finds which ids are work rows, and in which table.
+    // $1 ids
+    MESSAGES = ["
+        SELECT o.message_id AS id, NULL::uuid AS related, 'wh_outbox' AS name FROM outbox_rows AS o WHERE o.message_id = ANY ($1)
+        UNION ALL
+        SELECT i.message_id, NULL, 'wh_inbox' FROM inbox_rows AS i WHERE i.message_id = ANY ($1)
+        UNION ALL
+        SELECT p.event_work_id, NULL, 'wh_perspective_events' FROM perspective_rows AS p WHERE p.event_work_id = ANY ($1)"];
+
+    // Finds which ids are events, with the projection work rows of each.
+    // $1 ids
+    EVENTS = ["
+        SELECT e.event_id AS id, w.event_work_id AS related, w.perspective_name::text AS name
+        FROM wh_event_store AS e
+        LEFT JOIN perspective_rows AS w ON w.stream_id = e.stream_id AND w.event_id = e.event_id
+        WHERE e.event_id = ANY ($1)
+        ORDER BY e.event_id, w.perspective_name, w.event_work_id"];
+
+    STREAMS = [include_str!("other_ids/streams.sql")];
+
+    // Finds which ids are streams with dead letters, using the stream index.
+    // $1 ids
+    DEAD_LETTER_STREAMS = ["
+        SELECT named.id, NULL::uuid AS related, NULL::text AS name
+        FROM unnest($1::uuid[]) AS named (id)
+        WHERE EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.stream_id = named.id)"],
+        needs: ["wh_dead_letters"];
+
+    // Finds which ids are operations.
+    // $1 ids
+    OPERATIONS = ["
+        SELECT o.operation_id AS id, NULL::uuid AS related, NULL::text AS name
+        FROM whizbang_operator.operations AS o
+        WHERE o.operation_id = ANY ($1)"];
+
+    // Finds which ids are schedules, with the stream of their occurrences.
+    // $1 ids
+    SCHEDULES = ["
+        SELECT s.schedule_id AS id, s.stream_id AS related, NULL::text AS name FROM wh_schedules AS s WHERE s.schedule_id = ANY ($1)"],
+        needs: ["wh_schedules"];
+
+    RECORDED = [include_str!("other_ids/recorded.sql")];
+}
+
+#[derive(FromRow)]
+struct IdRow {
+    id: Uuid,
+    related: Option<Uuid>,
+    name: Option<String>,
+}
+
+/// Looks ids up as work rows, events, streams, operations, schedules, instances and entries in the
+/// audit log. Ids that no index finds are omitted.
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, OtherId>> {
+    if ids.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let there = tx.capabilities();
+    let among = |there: bool, sql| {
+        if there {
+            statement(sql).bind(ids)
+        } else {
+            statement(NOTHING)
+        }
+    };
+
+    let doing = "identify the ids";
+    let questions = [
+        among(true, MESSAGES),
+        among(true, EVENTS),
+        among(true, STREAMS),
+        among(there.dead_letters(), DEAD_LETTER_STREAMS),
+        among(there.operations_readable, OPERATIONS),
+        among(there.table("wh_schedules"), SCHEDULES),
+        instances::ask(tx),
+        among(there.operations_readable, RECORDED).bind(tx.service()),
+    ];
+
+    let [
+        messages,
+        events,
+        streams,
+        dead_letter_streams,
+        operations,
+        schedules,
+        instances,
+        recorded,
+    ] = tx.batch(doing, questions).await?;
+
+    // If an id has several meanings, the first wins.
+    let mut found = BTreeMap::new();
+    for row in read::<IdRow>(doing, &messages)? {
+        let other = found
+            .entry(row.id)
+            .or_insert(OtherId::Message { tables: Vec::new() });
+        if let OtherId::Message { tables } = other {
+            tables.extend(row.name.as_deref().and_then(WorkTable::from_wh_name));
+        }
+    }
+
+    for row in read::<IdRow>(doing, &events)? {
+        let other = found
+            .entry(row.id)
+            .or_insert(OtherId::Event { items: Vec::new() });
+        if let OtherId::Event { items } = other {
+            items.extend(row.name.zip(row.related));
+        }
+    }
+
+    for rows in [streams, dead_letter_streams] {
+        for row in read::<IdRow>(doing, &rows)? {
+            found.entry(row.id).or_insert(OtherId::Stream);
+        }
+    }
+
+    for row in read::<IdRow>(doing, &operations)? {
+        found.entry(row.id).or_insert(OtherId::Operation);
+    }
+
+    for row in read::<IdRow>(doing, &schedules)? {
+        found.entry(row.id).or_insert(OtherId::Schedule {
+            stream: row.related,
+        });
+    }
+
+    for row in read::<InstanceFacts>(doing, &instances)? {
+        if ids.contains(&row.instance_id) {
+            let InstanceFacts {
+                instance_id,
+                host_name,
+                last_heartbeat_at,
+                live,
+                ..
+            } = row;
+
+            found.entry(instance_id).or_insert(OtherId::Instance {
+                host_name,
+                last_heartbeat_at,
+                live,
+            });
+        }
+    }
+
+    for row in read::<IdRow>(doing, &recorded)? {
+        let message = row.related.unwrap_or(row.id);
+        found.entry(row.id).or_insert(OtherId::Recorded { message });
+    }
+
+    Ok(found)
+}

@@ -1,0 +1,173 @@
+//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters
+//! or work rows.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::rerun::{Evidence, Purge, Restore, Stream, Successor};
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // The messages for evidence.sql: dead letters.
+    // $1 their ids
+    OF_DEAD_LETTERS = ["
+        WITH message AS (
+            SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id, d.sent_type AS message_type,
+                   d.perspective_name, d.metadata, d.envelope, d.failure_reason, d.last_recovery_at
+            FROM unnest($1::uuid[]) AS asked (id)
+            CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
+        )", EVIDENCE],
+        needs: ["wh_dead_letters"];
+
+    // The messages for evidence.sql: dead letters that are about to be imported.
+    // $1 lines
+    OF_EXPORTED = ["
+        WITH message AS (
+            SELECT d.* FROM unnest($1::text[]) AS l (line) CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
+        )", EVIDENCE],
+        needs: ["wh_dead_letters"];
+
+    OF_WORK_ROWS = [include_str!("rerun/of_work_rows.sql"), EVIDENCE];
+
+    // When these streams were purged. A marker for one projection is no purge of the stream
+    // (facts §1.17). $1 streams
+    PURGED = ["
+        SELECT p.stream_id, p.purged_at FROM purge_markers AS p WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
+}
+
+/// The evidence for each message, by the id of its dead letter or work row.
+pub type EvidenceById = BTreeMap<Uuid, Evidence>;
+
+/// Follows a query that selects the messages.
+const EVIDENCE: &str = include_str!("rerun/evidence.sql");
+
+pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
+    if ids.is_empty() {
+        return Ok(EvidenceById::new());
+    }
+    read(tx, ask_of_dead_letters(&ids)).await
+}
+
+/// The query behind [`of_dead_letters`], for prefetching.
+pub fn ask_of_dead_letters(ids: &[Uuid]) -> Statement {
+    statement(OF_DEAD_LETTERS).bind(ids)
+}
+
+/// `lines` are dead letters as JSON that fits the table.
+pub async fn of_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
+    read(tx, statement(OF_EXPORTED).bind(lines)).await
+}
+
+pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Result<EvidenceById> {
+    if rows.is_empty() {
+        return Ok(EvidenceById::new());
+    }
+
+    let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows
+        .iter()
+        .map(|(table, id)| (table.wh_name(), *id))
+        .unzip();
+    read(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
+}
+
+/// When each of these streams was purged. Streams that were not are left out.
+pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<Uuid, Instant>> {
+    if !tx.can_check(PURGE_MARKERS) {
+        return Ok(BTreeMap::new());
+    }
+
+    let ask = statement(PURGED).bind(streams);
+    Ok(tx
+        .rows::<(Uuid, Instant)>("look for purged streams", ask)
+        .await?
+        .into_iter()
+        .collect())
+}
+
+pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
+
+async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
+    // The statement reads these tables through shapes, which are empty without a grant. Asking
+    // notes that.
+    let tables = [
+        PURGE_MARKERS,
+        "wh_receptor_handled",
+        "wh_receptor_handled_coverage",
+        "wh_perspective_applied",
+    ];
+
+    for table in tables {
+        tx.can_check(table);
+    }
+
+    let knows_archive =
+        tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
+    let rows: Vec<EvidenceRow> = tx
+        .rows("check whether the messages may run again", ask)
+        .await?;
+
+    Ok(rows
+        .into_iter()
+        .map(|row| (row.id, row.evidence(knows_archive)))
+        .collect())
+}
+
+#[derive(FromRow)]
+struct EvidenceRow {
+    id: Uuid,
+    source_table: String,
+    failure_reason: Option<i32>,
+    is_event: bool,
+    is_stored: bool,
+    body_gone: bool,
+    stream_id: Option<Uuid>,
+    purged_at: Option<Instant>,
+    sealed_at: Option<Instant>,
+    archived: bool,
+    restore_state: Option<String>,
+    restore_error: Option<String>,
+    completed: Option<bool>,
+    successor: Option<Uuid>,
+    successor_waits: Option<bool>,
+}
+
+impl EvidenceRow {
+    fn evidence(self, knows_archive: bool) -> Evidence {
+        let restore = match self.restore_state.as_deref() {
+            Some("Pending" | "Restoring") => Some(Restore::Running),
+            Some("Failed") => Some(Restore::Failed {
+                error: self.restore_error,
+            }),
+            _ => None,
+        };
+
+        Evidence {
+            table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
+            is_event: self.is_event,
+            is_stored: self.is_stored,
+            stream: Stream {
+                purge: self
+                    .stream_id
+                    .zip(self.purged_at)
+                    .map(|(stream_id, at)| Purge { stream_id, at }),
+                sealed_at: self.sealed_at,
+                archived: knows_archive.then_some(self.archived),
+                restore,
+            },
+            completed: self.completed,
+            successor: self
+                .successor
+                .zip(self.successor_waits)
+                .map(|(event_id, waits)| Successor { event_id, waits }),
+            body_gone: self.body_gone,
+            awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
+        }
+    }
+}

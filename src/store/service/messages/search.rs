@@ -1,0 +1,306 @@
+//! Searches messages and errors for a text.
+//!
+//! No index covers them, so each table is read in batches from its newest row until it ends, there
+//! are enough hits, or time runs out. This keeps every statement short.
+
+use std::time::{Duration, Instant as Clock};
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::domain::text_search::{self, Document, Search, SearchText, TextMatch};
+use crate::error::Result;
+use crate::store::postgres::lenient::{AnyDepth, LossyText};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::filters::contains;
+
+queries! {
+    NEXT_DEAD_LETTERS = [include_str!("search/next_dead_letters.sql"), HAVING], needs: ["wh_dead_letters"];
+    NEXT_OUTBOX = [include_str!("search/next_outbox.sql"), HAVING];
+    NEXT_INBOX = [include_str!("search/next_inbox.sql"), HAVING];
+    NEXT_PROJECTIONS = [include_str!("search/next_projections.sql"), HAVING];
+    NEXT_EVENTS = [include_str!("search/next_events.sql"), HAVING];
+}
+
+/// Follows a query for the next batch of a place, and searches that batch.
+const HAVING: &str = include_str!("search/having.sql");
+
+/// The minimum batch size, in rows.
+const MIN_BATCH: i64 = 50;
+/// The size of the first batch.
+const FIRST_BATCH: i64 = 400;
+/// The maximum batch size. It is limited because every row could match and return its documents.
+const MAX_BATCH: i64 = 4_000;
+/// The target duration of a batch, whatever the size of the documents.
+const PACE: Duration = Duration::from_millis(200);
+/// The search of a place stops after this many hits.
+pub const ENOUGH: usize = 1_000;
+
+/// The places to search, in order. Those with failures come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Place {
+    DeadLetters,
+    /// Outbox rows that failed, are parked or wait for a time.
+    FailedOutbox,
+    /// Inbox rows that failed, are parked or wait for a time.
+    FailedInbox,
+    /// Failed work of projections.
+    FailedProjections,
+    /// The other rows of the outbox.
+    Outbox,
+    /// The other rows of the inbox.
+    Inbox,
+    Events,
+}
+
+impl Place {
+    pub const ALL: [Self; 7] = [
+        Self::DeadLetters,
+        Self::FailedOutbox,
+        Self::FailedInbox,
+        Self::FailedProjections,
+        Self::Outbox,
+        Self::Inbox,
+        Self::Events,
+    ];
+
+    /// Returns `dead-letters`, `outbox`, `inbox`, `perspective` or `events`.
+    pub const fn name(self) -> &'static str {
+        match self.table() {
+            Some(table) => table.name(),
+            None if matches!(self, Self::Events) => "events",
+            None => "dead-letters",
+        }
+    }
+
+    pub const fn table(self) -> Option<WorkTable> {
+        match self {
+            Self::FailedOutbox | Self::Outbox => Some(WorkTable::Outbox),
+            Self::FailedInbox | Self::Inbox => Some(WorkTable::Inbox),
+            Self::FailedProjections => Some(WorkTable::Perspective),
+            Self::DeadLetters | Self::Events => None,
+        }
+    }
+
+    /// The place to report for a work row that was found by id.
+    pub const fn of_table(table: WorkTable) -> Self {
+        match table {
+            WorkTable::Outbox => Self::Outbox,
+            WorkTable::Inbox => Self::Inbox,
+            WorkTable::Perspective => Self::FailedProjections,
+        }
+    }
+}
+
+/// A row that has the text.
+#[derive(Clone, Debug)]
+pub struct Hit {
+    /// The dead letter, message, work item or event.
+    pub id: Uuid,
+    pub stream_id: Option<Uuid>,
+    /// The message type, or the perspective of a projection.
+    pub message_type: Option<String>,
+    pub tenant: Option<String>,
+    /// When it was dead-lettered or stored.
+    pub at: Instant,
+    /// Whether the text is its id.
+    pub by_id: bool,
+    /// Where the text occurs in the message, or `None` if the hit is by error or by id.
+    pub inside: Option<TextMatch>,
+    /// Whether the words were found separately. `inside` is then about the first.
+    pub scattered: bool,
+    /// The start of the error text.
+    pub error: Option<String>,
+}
+
+impl Hit {
+    pub fn by_id(
+        id: Uuid,
+        stream_id: Option<Uuid>,
+        message_type: Option<&str>,
+        at: Instant,
+    ) -> Self {
+        let message_type = message_type.map(str::to_owned);
+        Self {
+            id,
+            stream_id,
+            message_type,
+            tenant: None,
+            at,
+            by_id: true,
+            inside: None,
+            scattered: false,
+            error: None,
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct SearchOutcome {
+    /// The newest first.
+    pub hits: Vec<Hit>,
+    pub rows: i64,
+    /// Whether all rows were searched.
+    pub complete: bool,
+    /// Whether it ended because [`ENOUGH`] were found.
+    pub enough: bool,
+}
+
+#[derive(FromRow)]
+struct Row {
+    seen: i64,
+    last: Option<Uuid>,
+    id: Option<Uuid>,
+    stream_id: Option<Uuid>,
+    #[sqlx(try_from = "LossyText")]
+    message_type: Option<String>,
+    at: Option<Instant>,
+    #[sqlx(try_from = "LossyText")]
+    error: Option<String>,
+    body: Option<AnyDepth>,
+    metadata: Option<AnyDepth>,
+    scope: Option<AnyDepth>,
+}
+
+impl Row {
+    fn hit(self, search: &Search, place: Place) -> Option<Hit> {
+        let [body, scope, metadata] =
+            [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
+        let tenant = text_search::tenant(scope.as_ref(), body.as_ref());
+        let kind = if place == Place::Events {
+            Document::Payload
+        } else {
+            Document::Envelope
+        };
+        let documents = [
+            (kind, body),
+            (Document::Scope, scope),
+            (Document::Metadata, metadata),
+        ];
+
+        // `Some(None)` is a match in the error.
+        let locate = |text: &SearchText| {
+            let inside = documents
+                .iter()
+                .filter_map(|(document, value)| text.place(*document, value.as_ref()?));
+            let inside = inside.min_by_key(|found| found.value.is_none());
+            let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
+
+            // A field that equals the text is a better hit than an error that mentions it.
+            (in_error || inside.is_some())
+                .then(|| inside.filter(|found| found.value.is_some() || !in_error))
+        };
+
+        let (inside, scattered) = match locate(&search.phrase) {
+            Some(inside) => (inside, false),
+            None => (
+                search
+                    .words
+                    .iter()
+                    .map(locate)
+                    .collect::<Option<Vec<_>>>()?
+                    .into_iter()
+                    .next()?,
+                true,
+            ),
+        };
+
+        search.admits_tenant(tenant.as_deref()).then_some(Hit {
+            id: self.id?,
+            stream_id: self.stream_id,
+            message_type: self.message_type,
+            tenant,
+            at: self.at?,
+            by_id: false,
+            inside,
+            scattered,
+            error: self.error,
+        })
+    }
+}
+
+/// Searches one place until `end`. Running out of time is not an error. A place that the schema
+/// lacks counts as fully searched.
+pub async fn search(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    sought: &Search,
+    end: Clock,
+) -> Result<SearchOutcome> {
+    let (sql, scheduled) = match place {
+        Place::DeadLetters if !tx.capabilities().dead_letters() => {
+            return Ok(SearchOutcome {
+                complete: true,
+                ..SearchOutcome::default()
+            });
+        }
+        Place::DeadLetters => (NEXT_DEAD_LETTERS, None),
+        Place::FailedOutbox => (NEXT_OUTBOX, Some(true)),
+        Place::Outbox => (NEXT_OUTBOX, Some(false)),
+        Place::FailedInbox => (NEXT_INBOX, Some(true)),
+        Place::Inbox => (NEXT_INBOX, Some(false)),
+        Place::FailedProjections => (NEXT_PROJECTIONS, None),
+        Place::Events => (NEXT_EVENTS, None),
+    };
+
+    let first = sought.words.first().unwrap_or(&sought.phrase);
+    let tenant = sought.tenant.as_deref().and_then(SearchText::new);
+    let parts: Vec<String> = sought
+        .words
+        .iter()
+        .chain(&tenant)
+        .map(|word| contains(&word.plain_part()))
+        .collect();
+
+    let mut searched = SearchOutcome::default();
+    let mut before = Uuid::max();
+    let mut portion = FIRST_BATCH;
+    while searched.hits.len() < ENOUGH {
+        let begun = Clock::now();
+        let left = end.saturating_duration_since(begun);
+        if left.is_zero() {
+            return Ok(searched);
+        }
+
+        let next = statement(sql)
+            .bind(before)
+            .bind(portion)
+            .bind(first.pattern())
+            .bind(first.pattern_in_json())
+            .bind(parts.clone());
+
+        let next = match scheduled {
+            Some(scheduled) => next.bind(scheduled),
+            None => next,
+        };
+        let Some(rows) = tx
+            .rows_within::<Row>(Some(left), "search for the text", next)
+            .await?
+        else {
+            return Ok(searched);
+        };
+
+        let (seen, last) = rows.first().map_or((0, None), |row| (row.seen, row.last));
+        searched.rows += seen;
+        searched
+            .hits
+            .extend(rows.into_iter().filter_map(|row| row.hit(sought, place)));
+
+        match last.filter(|_| seen == portion) {
+            Some(last) => before = last,
+            None => {
+                searched.complete = true;
+                return Ok(searched);
+            }
+        }
+
+        let faster = begun.elapsed() < PACE;
+        portion = if faster { portion * 2 } else { portion / 2 }.clamp(MIN_BATCH, MAX_BATCH);
+    }
+
+    searched.enough = true;
+    Ok(searched)
+}

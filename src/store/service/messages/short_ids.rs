@@ -1,0 +1,66 @@
+//! Finds the whole ids that begin or end with some digits.
+
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::ids::ShortId;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    MESSAGES = [include_str!("short_ids/messages.sql")];
+
+    // $1 patterns (LIKE)  $2 limit
+    OPERATIONS = ["
+        SELECT o.operation_id AS id, 'operation: ' || o.action AS kind
+        FROM whizbang_operator.operations AS o
+        WHERE o.operation_id::text LIKE ANY ($1) ORDER BY 1 LIMIT $2"];
+
+    // $1 patterns (LIKE)  $2 limit
+    FINDINGS = ["
+        SELECT f.finding_id AS id, 'finding: ' || f.invariant AS kind
+        FROM whizbang_operator.findings AS f
+        WHERE f.finding_id::text LIKE ANY ($1) ORDER BY 1 LIMIT $2"];
+}
+
+/// The most candidates that one search returns.
+pub const MAX_CANDIDATES: usize = 10;
+
+/// The things that an id can name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum IdSpace {
+    /// Dead letters, queued messages and their streams.
+    Messages,
+    Operations,
+    Findings,
+}
+
+#[derive(Clone, Debug, FromRow)]
+pub struct Candidate {
+    pub id: Uuid,
+    pub kind: String,
+}
+
+/// Returns `None` if the search, which no index can support, takes longer than `limit`.
+pub async fn candidates(
+    tx: &mut ReadTx<'_>,
+    space: IdSpace,
+    short: &ShortId,
+    limit: Duration,
+) -> Result<Option<Vec<Candidate>>> {
+    let query = match space {
+        IdSpace::Messages => MESSAGES,
+        IdSpace::Operations if tx.capabilities().operations_readable => OPERATIONS,
+        IdSpace::Findings if tx.capabilities().findings => FINDINGS,
+        IdSpace::Operations | IdSpace::Findings => return Ok(Some(Vec::new())),
+    };
+
+    let search = statement(query)
+        .bind(short.patterns().to_vec())
+        .bind(MAX_CANDIDATES as i64);
+    tx.rows_within(Some(limit), "search for the short id", search)
+        .await
+}

@@ -1,0 +1,99 @@
+//! Finds the tenants of dead letters and work rows.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::histogram::Group;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::filters::{self, FilterContext, verdict_filter};
+use crate::store::service::fragments::{PASSING, SCOPED};
+use crate::store::service::partial_reads;
+
+queries! {
+    // Counts dead letters by tenant, or returns the tenant of each given one. A message without a
+    // scope has no tenant. $20 ids to return individually (null: count all)
+    TENANTS = [PASSING, SCOPED, "
+        SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
+               count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
+        FROM scoped AS d
+        WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)
+        GROUP BY 1, 2"],
+        needs: ["wh_dead_letters"];
+
+    // $1 message
+    OF_WORK_ROW = ["
+        SELECT w.scope ->> 't' FROM outbox_rows AS w WHERE w.message_id = $1
+        UNION ALL
+        SELECT w.scope ->> 't' FROM inbox_rows AS w WHERE w.message_id = $1
+        UNION ALL
+        SELECT e.scope ->> 't' FROM perspective_rows AS w JOIN event_rows AS e ON e.event_id = w.event_id WHERE w.event_work_id = $1"];
+}
+
+#[derive(FromRow)]
+struct Row {
+    id: Option<Uuid>,
+    tenant: Option<String>,
+    count: i64,
+    oldest: Option<Instant>,
+    newest: Option<Instant>,
+}
+
+/// Counts the matching dead letters by tenant, streaming each count to `take`.
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    mut take: impl FnMut(Group),
+) -> Result<()> {
+    tx.capabilities().require_dead_letters()?;
+    partial_reads::narrow_dead_letters(tx, filter).await?;
+    let (admitted, _) = verdict_filter::dead_letters(tx, filter, false).await?;
+    let count = filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx))
+        .bind(None::<Vec<Uuid>>);
+
+    tx.each("count the dead letters by tenant", count, |row: Row| {
+        let Row {
+            tenant: key,
+            count,
+            oldest,
+            newest,
+            ..
+        } = row;
+
+        take(Group {
+            key,
+            count,
+            oldest,
+            newest,
+            ..Group::default()
+        });
+    })
+    .await
+}
+
+/// The tenants of these dead letters; those without one are left out.
+pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
+    if letters.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let doing = "look for the tenants";
+    let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
+    let rows: Vec<Row> = tx.rows(doing, look).await?;
+    Ok(rows
+        .into_iter()
+        .filter_map(|row| row.id.zip(row.tenant))
+        .collect())
+}
+
+pub async fn of_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
+    let rows: Vec<(Option<String>,)> = tx
+        .rows("look for the tenant", statement(OF_WORK_ROW).bind(id))
+        .await?;
+    Ok(rows.into_iter().find_map(|(tenant,)| tenant))
+}

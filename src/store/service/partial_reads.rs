@@ -1,0 +1,245 @@
+//! Reads only a part of a very large table, if the store's depth is bounded.
+//!
+//! A part is a range of an index. [`narrow`] finds its edge and notes what lies beyond it, and
+//! statements then stop at the [`cut`]. Without an edge they read everything, so old statistics
+//! never make a complete answer look partial.
+
+use uuid::Uuid;
+
+use super::filters::verdict_filter::Admitted;
+use super::filters::{self, FilterContext};
+use super::fragments::PASSING;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::sort_order::TimeOrder;
+use crate::error::Result;
+use crate::store::postgres::depth::{Cut, Depth};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    OUTBOX = [include_str!("partial_reads/outbox.sql")];
+
+    // Finds the stream in which the first scheduled outbox rows end, by idx_outbox_scheduled_for.
+    // $1 rows before it
+    SCHEDULED = ["
+        SELECT w.stream_id
+        FROM outbox_rows AS w
+        WHERE w.scheduled_for > now() AND w.stream_id IS NOT NULL
+        ORDER BY w.stream_id
+        OFFSET $1::int LIMIT 1"];
+
+    // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one
+    // branch runs. Nearly all random ids sort after today's UUIDv7 (facts §1.9). They are not
+    // counted, so that they can't displace new ones. $20 dead letters before it  $21 the newest
+    DEAD_LETTERS = [PASSING, "
+        (SELECT d.dead_letter_id FROM passing AS d
+         WHERE $21 AND d.dead_letter_id < rpad(lpad(to_hex((extract(epoch FROM now() + '1 day') * 1000)::bigint), 12, '0'), 32, '0')::uuid
+         ORDER BY d.dead_letter_id DESC OFFSET $20::int LIMIT 1)
+        UNION ALL
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $21 ORDER BY d.dead_letter_id OFFSET $20::int LIMIT 1)"],
+        needs: ["wh_dead_letters"];
+}
+
+const DOING: &str = "choose which part of a large table to read";
+/// Rows that are scattered over the table, or whose error texts are read, cost about this many
+/// times as much.
+const COSTLY: i32 = 10;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    /// Outbox rows, by default the oldest.
+    Outbox,
+    /// The same, unless so few have failed that their index finds all of them quickly.
+    Failed,
+    /// The scheduled outbox rows of the first streams. Streams stay whole, so their heads are the
+    /// true ones.
+    Scheduled,
+    /// Dead letters, by default the newest.
+    DeadLetters,
+}
+
+impl Part {
+    const fn column(self) -> &'static str {
+        match self {
+            Self::Outbox | Self::Failed => "message_id",
+            Self::Scheduled => "stream_id",
+            Self::DeadLetters => "dead_letter_id",
+        }
+    }
+}
+
+/// The store's bound, if it has one and the statistics say that the part's table is very large.
+pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
+    let Depth::Bounded(rows) = tx.bounds.depth else {
+        return None;
+    };
+
+    let (table, times) = if part == Part::DeadLetters {
+        ("wh_dead_letters", 1)
+    } else {
+        ("wh_outbox", 10)
+    };
+    (*tx.capabilities().estimated_rows.get(table)? > i64::from(rows) * times).then_some(rows)
+}
+
+/// Narrows the transaction's scans to `part` if its table is very large. Returns whether that
+/// leaves something out.
+///
+/// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is
+/// wrong.
+pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
+    narrow_from(
+        tx,
+        part,
+        if part == Part::DeadLetters {
+            TimeOrder::Newest
+        } else {
+            TimeOrder::Oldest
+        },
+    )
+    .await
+}
+
+/// Like [`narrow`], for a list that begins at the given end of the table.
+pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder) -> bool {
+    let Some(bound) = bound(tx, part) else {
+        return false;
+    };
+
+    let few = bound / COSTLY;
+    let half = bound / 2;
+    let newest = end == TimeOrder::Newest;
+    let ask = match part {
+        Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
+        Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(few),
+        Part::Scheduled => statement(SCHEDULED).bind(few),
+        Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx)
+            .up_to(None)
+            .bind(half)
+            .bind(newest),
+    };
+    tx.foresee(vec![ask.clone()]).await;
+
+    let edge = tx.ids::<Vec<Uuid>>(DOING, ask).await;
+    let Some(edge) = edge.unwrap_or_default().pop() else {
+        return false;
+    };
+
+    stop_at(tx, part, end, edge);
+    let beyond = match part {
+        Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
+        Part::Scheduled => {
+            format!(
+                "outbox streams beyond the first {few} scheduled messages, and messages that have \
+                 no stream,"
+            )
+        }
+        Part::DeadLetters => all_but(end, half, "dead letters"),
+    };
+    leave_out(tx, &beyond);
+    true
+}
+
+/// Like [`narrow`], to the newest dead letters that may pass the filter.
+pub(super) async fn narrow_dead_letters(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+) -> Result<bool> {
+    let Some(bound) = bound(tx, Part::DeadLetters) else {
+        return Ok(false);
+    };
+    let beyond = stop_after(tx, filter, TimeOrder::Newest, bound / COSTLY).await?;
+    Ok(beyond.inspect(|beyond| leave_out(tx, beyond)).is_some())
+}
+
+/// Narrows a list that has to look into each dead letter.
+///
+/// Returns what lies beyond the part instead of noting it, because a page that fills up earlier
+/// leaves nothing out.
+pub(super) async fn narrow_search(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    end: TimeOrder,
+) -> Result<Option<String>> {
+    match bound(tx, Part::DeadLetters) {
+        Some(bound) if filter.messages.is_judged() => {
+            stop_after(tx, filter, end, bound / COSTLY).await
+        }
+        Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
+        _ => Ok(None),
+    }
+}
+
+/// Stops scans after `rows` dead letters that meet the cheap conditions of the filter, and
+/// describes the rest, if any.
+///
+/// The other conditions choose among these. If they counted too, a search that matches nothing
+/// would read everything.
+async fn stop_after(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    end: TimeOrder,
+    rows: i32,
+) -> Result<Option<String>> {
+    tx.bounds.cuts.remove(Part::DeadLetters.column());
+    let cheap = DeadLetterFilter {
+        messages: filter.messages.without_searches(),
+        ..filter.clone()
+    };
+    let sql = DEAD_LETTERS;
+    let find = filters::dead_letters(sql, &cheap, &Admitted::ANY, FilterContext::by(tx));
+    let mut edge: Vec<Uuid> = tx
+        .ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest))
+        .await?;
+    let Some(edge) = edge.pop() else {
+        return Ok(None);
+    };
+
+    stop_at(tx, Part::DeadLetters, end, edge);
+    Ok(Some(all_but(
+        end,
+        rows,
+        if cheap.narrows() {
+            "dead letters that may match"
+        } else {
+            "dead letters"
+        },
+    )))
+}
+
+fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
+    let operator = match (part, end) {
+        (Part::Scheduled, _) => "<=",
+        (_, TimeOrder::Oldest) => "<",
+        (_, TimeOrder::Newest) => ">",
+    };
+
+    tx.bounds.cuts.insert(
+        part.column(),
+        Cut {
+            column: part.column(),
+            operator,
+            edge,
+        },
+    );
+}
+
+fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
+    let end = if end == TimeOrder::Newest {
+        "newest"
+    } else {
+        "oldest"
+    };
+    format!("all but the {end} {count} {rows}")
+}
+
+/// Notes something that a complete reading would have told.
+pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
+    tx.bounds
+        .leave_out(format!("{what} in {}", tx.capabilities().service));
+}
+
+/// Where scans stop, if the transaction was narrowed to `part`.
+pub(super) fn cut(tx: &ReadTx<'_>, part: Part) -> Option<Cut> {
+    tx.bounds.cuts.get(&part.column()).copied()
+}

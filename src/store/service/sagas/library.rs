@@ -1,0 +1,299 @@
+//! Finds the library's own sagas among the service's read models, and reads them. It never writes
+//! to them.
+//!
+//! Nothing in the catalog marks a table as holding sagas, so the first row of each read model is
+//! examined.
+
+use std::time::Duration;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::apart;
+use crate::base::instant::Instant;
+use crate::domain::saga::Definition;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::quoting::quoted;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+const ROWS: &str = include_str!("library/rows.sql");
+
+queries! {
+    TABLES = [include_str!("library/tables.sql")];
+    SAGAS = [ROWS, include_str!("library/sagas.sql")];
+    ITEMS = [ROWS, include_str!("library/items.sql")];
+    STREAMS = [ROWS, include_str!("library/streams.sql")];
+    OWNERS = [ROWS, include_str!("library/owners.sql")];
+    NAMES = [ROWS, "SELECT DISTINCT s.name FROM saga AS s WHERE s.name IS NOT NULL ORDER BY 1"];
+
+    // Tells by its first row what a table holds. The table replaces the placeholder subquery.
+    SAMPLE = ["
+        (SELECT 'table' AS name, q.data ?& '{SagaName,Status,TotalItems}' AS sagas, q.data ?& '{SagaId,ItemIdentifier,State}' AS items
+         FROM (SELECT NULL::jsonb AS data) AS q LIMIT 1)"];
+}
+
+/// The timeout for each query where the sagas are only a part of the answer.
+pub const QUICK: Duration = Duration::from_secs(2);
+
+#[derive(FromRow)]
+pub struct ReadModel {
+    pub name: String,
+    pub granted: bool,
+    /// Row-level security applies to this role.
+    filtered: bool,
+}
+
+/// The tables that hold sagas and items.
+#[derive(Clone, Debug, Default)]
+pub struct Tables {
+    sagas: Vec<String>,
+    items: Vec<String>,
+    /// Tables that this role can't read. They may hold sagas, or a part of their state.
+    unreadable: Vec<String>,
+}
+
+#[derive(Default)]
+pub struct Found {
+    pub definitions: Vec<Definition>,
+    /// See [`Tables::unreadable`].
+    pub unreadable: Vec<String>,
+}
+
+#[derive(FromRow)]
+pub struct Item {
+    pub stream_id: Uuid,
+    pub identifier: Option<String>,
+    pub state: String,
+    /// When it last changed.
+    pub since: Instant,
+    pub error: Option<String>,
+    /// The number of the saga's items in this state.
+    pub in_state: i64,
+}
+
+/// The saga that a stream belongs to.
+#[derive(FromRow)]
+pub struct Owner {
+    pub stream_id: Uuid,
+    pub saga_id: String,
+    pub name: String,
+    pub state: Option<String>,
+}
+
+/// The query of [`read_models`], for prefetching.
+pub fn ask_read_models(tx: &ReadTx<'_>) -> Statement {
+    statement(TABLES).bind(tx.service())
+}
+
+pub async fn read_models(tx: &mut ReadTx<'_>) -> Result<Vec<ReadModel>> {
+    let ask = ask_read_models(tx);
+    tx.rows("list the read models", ask).await
+}
+
+/// Finds the tables and passes them to `work`, unless none holds sagas or is unreadable.
+///
+/// It runs in a savepoint, which releases the locks on the read models. The inner error leaves the
+/// transaction usable.
+pub async fn with_tables<T: Default>(
+    tx: &mut ReadTx<'_>,
+    timeout: Option<Duration>,
+    work: impl AsyncFnOnce(&mut ReadTx<'_>, Tables) -> Result<T>,
+) -> Result<Result<T>> {
+    let models = read_models(tx).await?;
+    if models.is_empty() {
+        return Ok(Ok(T::default()));
+    }
+
+    apart(tx, async |tx| {
+        if let Some(timeout) = timeout {
+            tx.limit(timeout).await?;
+        }
+        match Tables::among(tx, models).await? {
+            tables if tables.sagas.is_empty() && tables.unreadable.is_empty() => Ok(T::default()),
+            tables => work(tx, tables).await,
+        }
+    })
+    .await
+}
+
+/// Returns a definition for each name of saga, except those that are `configured`. Unreadable
+/// tables are noted.
+pub async fn definitions(
+    tx: &mut ReadTx<'_>,
+    configured: &[Definition],
+    timeout: Option<Duration>,
+) -> Result<Result<Found>> {
+    with_tables(tx, timeout, async |tx, tables| {
+        tables
+            .unreadable
+            .iter()
+            .for_each(|table| tx.denied.insert(table.clone()));
+
+        let names: Vec<(String,)> = tx
+            .rows("list the library's sagas", tables.statement(tx, NAMES))
+            .await?;
+        let names = names
+            .into_iter()
+            .map(|(name,)| name)
+            .filter(|name| configured.iter().all(|own| own.name != *name));
+        let definitions = names.map(|name| Definition {
+            query: tables.query(tx, &name),
+            timeout,
+            ..Definition::of_library(name)
+        });
+
+        Ok(Found {
+            definitions: definitions.collect(),
+            unreadable: tables.unreadable,
+        })
+    })
+    .await
+}
+
+impl Tables {
+    /// For a saga that is known to be the library's. Fails with forbidden (9) if its tables may be
+    /// unreadable.
+    pub async fn required(tx: &mut ReadTx<'_>) -> Result<Self> {
+        let models = read_models(tx).await?;
+        match Self::among(tx, models).await? {
+            Self {
+                sagas, unreadable, ..
+            } if sagas.is_empty() && !unreadable.is_empty() => Err(Error::new(
+                ExitStatus::Forbidden,
+                format!(
+                    "this role can't read {}, which may hold the sagas",
+                    unreadable[0]
+                ),
+            )
+            .hint(format!(
+                "request the privileges listed by {}",
+                command!("migrate grants --role NAME")
+            ))),
+            tables => Ok(tables),
+        }
+    }
+
+    async fn among(tx: &mut ReadTx<'_>, models: Vec<ReadModel>) -> Result<Self> {
+        let partial_view = tx.capabilities().partial_view;
+        let (readable, unreadable): (Vec<_>, Vec<_>) = models
+            .into_iter()
+            .partition(|model| model.granted && (partial_view || !model.filtered));
+        let mut tables = Self {
+            unreadable: unreadable.into_iter().map(|model| model.name).collect(),
+            ..Self::default()
+        };
+        if readable.is_empty() {
+            return Ok(tables);
+        }
+
+        let sample = |model: &ReadModel| {
+            SAMPLE
+                .text()
+                .replace("'table'", &literal(&model.name))
+                .replace("(SELECT NULL::jsonb AS data)", &quoted(&model.name))
+        };
+
+        let samples = Statement::configured(
+            readable
+                .iter()
+                .map(sample)
+                .collect::<Vec<_>>()
+                .join(" UNION ALL "),
+        );
+
+        let found: Vec<(String, Option<bool>, Option<bool>)> =
+            tx.rows("look for the library's sagas", samples).await?;
+        for (name, sagas, items) in found {
+            tables
+                .sagas
+                .extend((sagas == Some(true)).then(|| name.clone()));
+            tables.items.extend((items == Some(true)).then_some(name));
+        }
+
+        // Without the claims, an abandoned saga would seem to run. Without the items, a busy one
+        // would seem stuck.
+        let lacks_claims = tx.capabilities().table(CLAIMS) && !tx.capabilities().reads(CLAIMS);
+        if !tables.sagas.is_empty()
+            && (lacks_claims || tables.items.is_empty() && !tables.unreadable.is_empty())
+        {
+            tables.sagas.clear();
+            tables
+                .unreadable
+                .extend(lacks_claims.then(|| CLAIMS.to_owned()));
+        }
+
+        Ok(tables)
+    }
+
+    /// The query for the sagas of one name.
+    pub fn query(&self, tx: &ReadTx<'_>, name: &str) -> String {
+        self.sql(tx, SAGAS).replace("'saga name'", &literal(name))
+    }
+
+    fn sql(&self, tx: &ReadTx<'_>, query: Query) -> String {
+        let mut sql = query.sql_for(tx.capabilities(), None);
+        for (empty, tables) in [
+            ("'saga tables' IS NULL", &self.sagas),
+            ("'item tables' IS NULL", &self.items),
+        ] {
+            let selects = tables.iter().map(|table| {
+                format!(
+                    " UNION ALL SELECT id, data, created_at, updated_at FROM {}",
+                    quoted(table)
+                )
+            });
+            sql = sql.replacen(empty, &format!("false{}", selects.collect::<String>()), 1);
+        }
+        sql
+    }
+
+    fn statement(&self, tx: &ReadTx<'_>, query: Query) -> Statement {
+        Statement::configured(self.sql(tx, query))
+    }
+
+    /// Up to `limit` items in each state.
+    pub async fn items(&self, tx: &mut ReadTx<'_>, saga_id: &str, limit: i64) -> Result<Vec<Item>> {
+        tx.rows(
+            "read the saga's items",
+            self.statement(tx, ITEMS)
+                .bind(saga_id.to_owned())
+                .bind(limit),
+        )
+        .await
+    }
+
+    /// The streams of a saga's items that still have messages, or only those whose messages are in
+    /// trouble.
+    pub(super) async fn streams(
+        &self,
+        tx: &mut ReadTx<'_>,
+        saga_id: &str,
+        limit: i64,
+        in_trouble: bool,
+    ) -> Result<Vec<Uuid>> {
+        let find = self
+            .statement(tx, STREAMS)
+            .bind(saga_id.to_owned())
+            .bind(limit)
+            .bind(in_trouble);
+        tx.ids("find messages for the saga's items", find).await
+    }
+
+    pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<Owner>> {
+        tx.rows(
+            "find the messages' sagas",
+            self.statement(tx, OWNERS).bind(streams),
+        )
+        .await
+    }
+}
+
+const CLAIMS: &str = "wh_unique_emission_claims";
+
+/// A string constant. Every transaction turns `standard_conforming_strings` on.
+fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}

@@ -1,0 +1,317 @@
+//! The tables, columns and functions that a service's schema has. Code adapts to these; the era is
+//! only for display.
+
+use crate::domain::dead_letter::RecoveryRules;
+use crate::error::{Error, Result};
+use crate::invocation::suggest::command;
+pub use crate::store::postgres::catalog::Capabilities;
+use crate::store::postgres::read::ReadTx;
+
+/// The columns needed to put a row back. Every era has them.
+const MAPPED: [(&str, &[&str]); 3] = [
+    (
+        "wh_outbox",
+        &[
+            "message_id",
+            "destination",
+            "message_type",
+            "event_data",
+            "metadata",
+            "scope",
+            "stream_id",
+            "attempts",
+            "status",
+            "created_at",
+            "scheduled_for",
+        ],
+    ),
+    (
+        "wh_inbox",
+        &[
+            "message_id",
+            "handler_name",
+            "message_type",
+            "event_data",
+            "metadata",
+            "scope",
+            "stream_id",
+            "received_at",
+        ],
+    ),
+    (
+        "wh_perspective_events",
+        &[
+            "event_work_id",
+            "stream_id",
+            "perspective_name",
+            "event_id",
+            "attempts",
+            "status",
+            "created_at",
+        ],
+    ),
+];
+
+impl Capabilities {
+    pub fn table(&self, table: &str) -> bool {
+        assert_probed(table);
+        self.tables.contains_key(table)
+    }
+
+    pub fn column(&self, table: &str, column: &str) -> bool {
+        debug_assert!(
+            columns_asked_for(table),
+            "the probe does not ask for the columns of {table}"
+        );
+        self.tables
+            .get(table)
+            .is_some_and(|columns| columns.contains(column))
+    }
+
+    /// Whether a recently added table exists and this role may read it. Optional parts of a report
+    /// check this, so that outdated grants do not fail the whole report.
+    pub fn reads(&self, table: &str) -> bool {
+        self.table(table) && self.granted.contains(table)
+    }
+
+    pub(in crate::store) fn columns(&self, table: &str) -> impl Iterator<Item = &str> {
+        self.tables
+            .get(table)
+            .into_iter()
+            .flatten()
+            .map(String::as_str)
+    }
+
+    /// Whether the service has this function. The probe lists functions among the tables.
+    pub fn function(&self, name: &str) -> bool {
+        assert_probed(name);
+        self.tables.contains_key(&format!("{name}()"))
+    }
+
+    /// Whether the inbox keeps its work state in wh_inbox_state (facts §0, era D).
+    pub fn split_inbox(&self) -> bool {
+        self.table("wh_inbox_state")
+    }
+
+    /// Whether the bodies of events are in wh_event_body (facts §1.8).
+    pub fn event_bodies(&self) -> bool {
+        self.table("wh_event_body")
+    }
+
+    /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until
+    /// September 2026 (facts §6.16).
+    pub fn grouped_rows_block(&self) -> bool {
+        self.column("wh_outbox", "coalesce_group") && !self.split_inbox()
+    }
+
+    /// Whether a received event that is not stored yet holds back the later events of its stream
+    /// (facts §4).
+    ///
+    /// No schema object identifies this behavior, so we infer it from era E's recovery, which was
+    /// released shortly after it.
+    pub fn has_inbox_chain(&self) -> bool {
+        self.recovery().follows_message && self.column("wh_inbox_state", "chain_emitted_at")
+    }
+
+    /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index
+    /// among the tables.
+    pub fn outbox_stream_index(&self) -> bool {
+        self.table("idx_outbox_stream_run")
+    }
+
+    /// Whether an index finds the dead letters of a message.
+    pub fn dead_letter_source_index(&self) -> bool {
+        self.table("wh_dead_letters_source_lookup_idx")
+    }
+
+    /// Whether a projection item is late by its event's version rather than its id (facts §1.5).
+    /// That change left no sign in the catalog, but positions came with the next migration.
+    pub fn orders_by_version(&self) -> bool {
+        self.column("wh_outbox", "emission_position")
+    }
+
+    /// Whether dead letters exist at all (facts §0: era A has none).
+    pub fn dead_letters(&self) -> bool {
+        self.table("wh_dead_letters")
+    }
+
+    /// The schema that holds the dead letters: the service's, or in era B `public`, which services
+    /// share.
+    pub fn dead_letter_home(&self) -> &str {
+        if self.dead_letters_in_public {
+            "public"
+        } else {
+            &self.service
+        }
+    }
+
+    /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it
+    /// changed when campaigns were added (facts §3.1), so we check for their table.
+    pub fn recovery(&self) -> RecoveryRules {
+        RecoveryRules {
+            sweep_keeps_held: self.table("wh_dlq_probe_campaigns"),
+            follows_message: self.column("wh_outbox", "recovered_from_dead_letter_id"),
+        }
+    }
+
+    /// The era's letter, for display only (facts §0).
+    pub fn era(&self) -> &'static str {
+        if !self.dead_letters() {
+            "A"
+        } else if self.column("wh_outbox", "emission_position") {
+            "E+"
+        } else if self.recovery().follows_message {
+            "E"
+        } else if self.split_inbox() {
+            "D"
+        } else if self.dead_letters_in_public {
+            "B"
+        } else if self.column("wh_perspective_events", "failures")
+            || self.column("wh_outbox", "priority")
+        {
+            "C+"
+        } else {
+            "C"
+        }
+    }
+
+    pub fn require_dead_letters(&self) -> Result<()> {
+        if self.dead_letters() {
+            return Ok(());
+        }
+
+        Err(Error::schema(format!(
+            "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or \
+             in public",
+            self.service
+        ))
+        .hint(
+            "upgrade the service's Whizbang library to June 2026 or later; until then, failing \
+             rows are retried indefinitely",
+        )
+        .hint(format!(
+            "run {} and {}, which work without dead letters",
+            command!("poison list"),
+            command!("stream blocked")
+        )))
+    }
+
+    /// Fails unless the work tables have the columns needed to put a row back. Values are mapped by
+    /// column name, so a renamed column would silently lose data.
+    pub fn require_work_columns(&self) -> Result<()> {
+        for (table, columns) in MAPPED {
+            if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
+                return Err(Error::schema(format!(
+                    "{table} in service '{}' has no column {column}",
+                    self.service
+                ))
+                .hint(format!(
+                    "run {}; this version of whizbang doesn't know where that data is stored now",
+                    command!("doctor")
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails unless our schema supports approvals, which implies everything else that changes and
+    /// their record need.
+    pub fn require_approvals(&self) -> Result<()> {
+        self.require_operator_schema()?;
+        if self.approvals {
+            return Ok(());
+        }
+        Err(older_schema())
+    }
+
+    pub fn require_findings(&self) -> Result<()> {
+        self.require_operator_schema()?;
+        if self.findings && self.approvals {
+            return Ok(());
+        }
+
+        Err(
+            Error::schema("schema 'whizbang_operator' has no findings table yet")
+                .hint(run_migrations()),
+        )
+    }
+
+    pub fn require_repairs(&self) -> Result<()> {
+        self.require_approvals()?;
+        if self.repairs {
+            return Ok(());
+        }
+        Err(older_schema())
+    }
+
+    pub fn require_erasure(&self) -> Result<()> {
+        self.require_operator_schema()?;
+        if self.operator_erasure {
+            Ok(())
+        } else {
+            Err(older_schema())
+        }
+    }
+
+    pub fn require_operator_schema(&self) -> Result<()> {
+        if self.operator_schema {
+            return Ok(());
+        }
+        Err(
+            Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
+                .hint(run_migrations()),
+        )
+    }
+}
+
+impl ReadTx<'_> {
+    /// Whether an optional check can read `table`. If the table exists but the role has no grant
+    /// for it, the check is noted as skipped, and the command ends with one warning.
+    pub fn can_check(&self, table: &str) -> bool {
+        self.capabilities.table(table) && self.is_granted(table)
+    }
+
+    /// Like [`can_check`](Self::can_check), for a check that calls a function of the service.
+    pub fn can_call(&self, function: &str) -> bool {
+        self.capabilities.function(function) && self.is_granted(&format!("{function}()"))
+    }
+
+    fn is_granted(&self, object: &str) -> bool {
+        let granted = self.capabilities.granted.contains(object);
+        if !granted {
+            self.denied.insert(object.to_owned());
+        }
+        granted
+    }
+}
+
+/// The hint that explains how to create or upgrade our schema.
+pub fn run_migrations() -> String {
+    format!(
+        "run {}, or give a DBA the output of {}",
+        command!("migrate run"),
+        command!("migrate plan")
+    )
+}
+
+pub(in crate::store) fn older_schema() -> Error {
+    Error::schema("schema 'whizbang_operator' is from an older version of whizbang")
+        .hint(run_migrations())
+}
+
+/// Catches names that the probe does not list, because they would always appear to be missing.
+fn assert_probed(table: &str) {
+    debug_assert!(
+        crate::store::service::read::PROBE
+            .question
+            .text()
+            .contains(table),
+        "the probe does not ask for {table}"
+    );
+}
+
+fn columns_asked_for(table: &str) -> bool {
+    let question = crate::store::service::read::PROBE.question.text();
+    let (columns, _) = question.split_once("AS columns").unwrap_or_default();
+    columns.contains(table)
+}

@@ -1,0 +1,264 @@
+//! Relations that present any schema of the service in the shape of the newest.
+//!
+//! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there
+//! just before the statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads
+//! all of a CTE if a row-level security policy of its table calls a volatile function.
+
+use super::capabilities::Capabilities;
+use crate::store::postgres::depth::Cut;
+use crate::store::postgres::quoting::quoted;
+
+/// The definition of a shape on this schema, or `None` if `name` is no shape.
+fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -> Option<String> {
+    let table = |table| completed(table, statement, schema);
+    let query = |file| format!("({})", fit(&one_line(file), schema, None));
+    let part = |name| match cut {
+        Some(Cut {
+            column,
+            operator,
+            edge,
+        }) => {
+            let rows = completed(name, &format!("{statement} {column}"), schema);
+            format!("(SELECT * FROM {rows} AS t WHERE t.{column} {operator} '{edge}'::uuid)")
+        }
+        None => table(name),
+    };
+
+    // Only statements that ask for the column pay for planning its lookup.
+    let inbox = |rows: String| {
+        if !statement.contains("is_unstored") {
+            return rows;
+        }
+
+        let is_unstored = if schema.has_inbox_chain() {
+            one_line(IS_UNSTORED)
+        } else {
+            "false".to_owned()
+        };
+        format!("(SELECT t.*, {is_unstored} AS is_unstored FROM {rows} AS t)")
+    };
+
+    Some(match name {
+        "outbox_rows" => table("wh_outbox"),
+        "outbox_part" => part("wh_outbox"),
+        "dead_letters_part" => part("wh_dead_letters"),
+        "perspective_rows" => table("wh_perspective_events"),
+        "inbox_rows" if schema.split_inbox() => {
+            inbox(query(include_str!("shapes/inbox_parted.sql")))
+        }
+        "inbox_states" if schema.split_inbox() => inbox(table("wh_inbox_state")),
+        "stateful_inbox" if schema.split_inbox() => {
+            query(include_str!("shapes/stateful_inbox.sql"))
+        }
+        "stateless_inbox" if schema.split_inbox() => {
+            query(include_str!("shapes/stateless_inbox.sql"))
+        }
+        "inbox_rows" | "inbox_states" => inbox(table("wh_inbox")),
+        "stateful_inbox" => table("wh_inbox"),
+        "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
+        "work" => query(include_str!("shapes/work.sql")),
+        "events" if schema.event_bodies() => query(include_str!("shapes/events_apart.sql")),
+        "events" | "event_rows" => table("wh_event_store"),
+        "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
+        "any_dead_letters" => query(include_str!("shapes/no_dead_letters.sql")),
+        "dead_letters_as_sent" => query(include_str!("shapes/dead_letters_as_sent.sql")),
+        "streamless_letters" => query(include_str!("shapes/streamless_letters.sql")),
+        "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
+        "recorded_items" => query(NO_ITEMS),
+        "recorded_operations" if schema.operator_schema => {
+            "whizbang_operator.operations".to_owned()
+        }
+        "recorded_operations" => query(NO_OPERATIONS),
+        "dated_operations" => query(include_str!("shapes/dated_operations.sql")),
+        "plan_applications" => query(include_str!("shapes/applications.sql")),
+        _ => {
+            let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
+            if schema.reads(table) {
+                (*table).to_owned()
+            } else {
+                format!("(SELECT {columns} WHERE false)")
+            }
+        }
+    })
+}
+
+const IS_UNSTORED: &str = include_str!("shapes/is_unstored.sql");
+const NO_ITEMS: &str = "
+    SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id, NULL::text AS result,
+           NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::jsonb AS before, NULL::jsonb AS after
+    WHERE false";
+const NO_OPERATIONS: &str =
+    "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
+
+/// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape,
+/// its table, and the columns that statements read.
+const OPTIONAL: [(&str, &str, &str); 8] = [
+    (
+        "emission_claims",
+        "wh_unique_emission_claims",
+        "NULL::text AS claim_key",
+    ),
+    (
+        "perspective_registry",
+        "wh_perspective_registry",
+        "NULL::text AS table_name",
+    ),
+    (
+        "purge_markers",
+        "wh_stream_purge_markers",
+        "NULL::uuid AS stream_id, NULL::text AS perspective_name, NULL::timestamptz AS purged_at",
+    ),
+    (
+        "stream_lifecycle",
+        "wh_stream_lifecycle",
+        "NULL::uuid AS stream_id, NULL::text AS state, NULL::timestamptz AS sealed_at",
+    ),
+    (
+        "restore_requests",
+        "wh_archive_restore_requests",
+        "NULL::uuid AS stream_id, NULL::text AS state, NULL::text AS error",
+    ),
+    (
+        "handled_events",
+        "wh_receptor_handled",
+        "NULL::uuid AS event_id",
+    ),
+    (
+        "handled_coverage",
+        "wh_receptor_handled_coverage",
+        "NULL::timestamptz AS covers_from",
+    ),
+    (
+        "applied_events",
+        "wh_perspective_applied",
+        "NULL::uuid AS event_id, NULL::text AS perspective_name",
+    ),
+];
+
+/// The columns that a table may lack, and what is read in their place.
+fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
+    match table {
+        "wh_outbox" => vec![
+            ("coalesce_group", "NULL::text"),
+            ("emission_position", "NULL::bigint"),
+        ],
+        "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
+        "wh_perspective_events" => vec![
+            ("failures", "NULL::int"),
+            ("partition_number", "NULL::int"),
+            // The count that decides dead-lettering (facts §1.4).
+            (
+                "tries",
+                if schema.column(table, "failures") {
+                    "coalesce(failures, attempts)"
+                } else {
+                    "attempts"
+                },
+            ),
+        ],
+        "wh_event_store" => vec![
+            ("commit_sequence", "NULL::bigint"),
+            ("origin_service_id", "NULL::uuid"),
+            ("origin_commit_sequence", "NULL::bigint"),
+            ("supersede_key", "NULL::text"),
+            ("supersede_group", "NULL::text"),
+            ("flags", "NULL::int"),
+            ("event_data", "NULL::jsonb"),
+            ("metadata", "NULL::jsonb"),
+        ],
+        _ => Vec::new(),
+    }
+}
+
+/// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
+pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<Cut>) -> String {
+    let mut fitted = String::with_capacity(statement.len());
+    let mut names_relation = false;
+    for piece in statement.split_inclusive([' ', '\n']) {
+        let word = piece.trim_end();
+        match names_relation
+            .then(|| shape(word, statement, schema, cut))
+            .flatten()
+        {
+            Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
+            None => fitted.push_str(piece),
+        }
+
+        names_relation = matches!(word, "FROM" | "JOIN");
+    }
+
+    fitted
+}
+
+/// A table with the columns that the statement may read. That is the table itself unless it lacks
+/// one of them, so most shapes cost the server nothing. A name counts wherever it occurs in the
+/// text, since a column too many is harmless.
+fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
+    let lacking: Vec<String> = stand_ins(table, schema)
+        .iter()
+        .filter(|(column, _)| !schema.column(table, column) && statement.contains(column))
+        .map(|(column, value)| format!("{value} AS {column}"))
+        .collect();
+    if lacking.is_empty() {
+        return table.to_owned();
+    }
+
+    // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
+    let present = schema
+        .columns(table)
+        .filter(|column| statement.contains(column))
+        .map(quoted);
+
+    format!(
+        "(SELECT {} FROM {table})",
+        present.chain(lacking).collect::<Vec<_>>().join(", ")
+    )
+}
+
+/// The code of a file on one line, which stays harmless if a comment happens to name the shape.
+fn one_line(file: &str) -> String {
+    file.lines()
+        .filter_map(|line| line.split("--").next())
+        .map(str::trim)
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn outbox_with(columns: &[&str]) -> Capabilities {
+        let columns = columns.iter().map(|column| (*column).to_owned()).collect();
+        Capabilities {
+            tables: [("wh_outbox".to_owned(), columns)].into(),
+            ..Capabilities::default()
+        }
+    }
+
+    #[test]
+    fn a_shape_is_the_table_unless_it_lacks_a_column_that_is_read() {
+        let old = outbox_with(&["status", "error"]);
+        let new = outbox_with(&["status", "coalesce_group"]);
+        let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
+        assert_eq!(
+            fit(grouped, &new, None),
+            "SELECT w.status, w.coalesce_group FROM wh_outbox AS w"
+        );
+        assert_eq!(
+            fit(grouped, &old, None),
+            r#"SELECT w.status, w.coalesce_group FROM (SELECT "status", NULL::text AS coalesce_group FROM wh_outbox) AS w"#
+        );
+        assert_eq!(
+            fit("SELECT w.status FROM outbox_rows AS w", &old, None),
+            "SELECT w.status FROM wh_outbox AS w"
+        );
+    }
+
+    #[test]
+    fn only_relations_are_replaced() {
+        let statement =
+            "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
+        assert_eq!(fit(statement, &outbox_with(&[]), None), statement);
+    }
+}

@@ -1,0 +1,172 @@
+//! The ordered files of the stand-alone Whizbang schema, each with the shape it belongs to.
+//!
+//! They are for empty databases, the demo and tests, and are never applied to a live service.
+//! Released files never change: an existing schema is upgraded by running the later files.
+
+/// A stopping point in the file sequence, matching the schema that services had at that time
+/// (facts §0).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Shape {
+    /// August 2026, as version 0.1.0 made it.
+    First,
+    /// August 2026.
+    C,
+    /// October 2026: the work state of an inbox row has a table of its own.
+    D,
+    /// November 2026: recovery goes through the service's store functions.
+    E,
+    /// December 2026: order inside a stream follows stored positions.
+    EPlus,
+    /// December 2026, with every table, column and trigger of the catalog.
+    Complete,
+}
+
+impl Shape {
+    /// What an empty database gets.
+    pub const NEWEST: Self = Self::Complete;
+
+    const ALL: [Self; 6] = [
+        Self::First,
+        Self::C,
+        Self::D,
+        Self::E,
+        Self::EPlus,
+        Self::Complete,
+    ];
+
+    /// The marker that this shape's last files write to wh_schema_versions.
+    fn mark(self) -> &'static str {
+        match self {
+            Self::First => "stand-alone",
+            Self::C => "stand-alone-c",
+            Self::D => "stand-alone-d",
+            Self::E => "stand-alone-e",
+            Self::EPlus => "stand-alone-e-plus",
+            Self::Complete => "stand-alone-e-plus-2",
+        }
+    }
+
+    /// Returns the shape with this marker, or `None` if it is unknown.
+    pub fn marked(mark: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|shape| shape.mark() == mark)
+    }
+
+    /// The month in which services had this shape.
+    pub fn month(self) -> &'static str {
+        match self {
+            Self::First | Self::C => "August 2026",
+            Self::D => "October 2026",
+            Self::E => "November 2026",
+            Self::EPlus => "early December 2026",
+            Self::Complete => "December 2026",
+        }
+    }
+}
+
+/// A file's name, shape and SQL.
+type File = (&'static str, Shape, &'static str);
+
+macro_rules! files {
+    ($($shape:ident: $($name:literal),+;)+) => {
+        &[$($((
+            $name,
+            Shape::$shape,
+            include_str!(concat!("../../../../migrations/whizbang/", $name, ".sql")),
+        ),)+)+]
+    };
+}
+
+/// All files, in the order in which they are run.
+const FILES: &[File] = files! {
+    First: "01_work_tables",
+        "02_event_tables",
+        "03_dead_letter_tables",
+        "04_service_tables",
+        "05_streams_and_instances",
+        "06_error_fingerprints",
+        "07_move_to_dead_letters",
+        "08_recover_dead_letters",
+        "09_failures",
+        "10_claims",
+        "11_maintenance";
+    C: "12_instances_and_maintenance";
+    D: "13_inbox_state",
+        "14_doorbells",
+        "15_dead_letters_beside_inbox_state",
+        "16_failures_beside_inbox_state",
+        "17_claims_in_runs",
+        "18_maintenance_of_inbox_state";
+    E: "19_recovery_columns",
+        "20_who_is_alive",
+        "21_store_messages",
+        "22_recovery_by_store",
+        "23_completions";
+    EPlus: "24_positions",
+        "25_claims_by_position";
+    Complete: "26_collective_progress",
+        "27_stream_lifecycle",
+        "28_event_store_triggers",
+        "29_projections_by_version",
+        "30_store_by_lifecycle",
+        "31_completion_evidence",
+        "32_working_instances",
+        "33_roles_and_partition_map",
+        "34_claims_by_map",
+        "35_maintenance_of_exhausted_rows",
+        "36_remaining_catalog";
+};
+
+/// Name and text of each file up to a shape, in the order in which they are run.
+pub fn files(shape: Shape) -> impl Iterator<Item = (&'static str, &'static str)> {
+    files_between(None, shape)
+}
+
+/// Like [`files`], but skips those already applied for `from`.
+pub fn files_between(
+    from: Option<Shape>,
+    to: Shape,
+) -> impl Iterator<Item = (&'static str, &'static str)> {
+    FILES
+        .iter()
+        .filter(move |(_, of, _)| Some(*of) > from && *of <= to)
+        .map(|(name, _, text)| (*name, *text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FILES, Shape, files};
+
+    #[test]
+    fn every_file_of_the_folder_is_listed_in_order() {
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("migrations/whizbang");
+        let mut names: Vec<String> = std::fs::read_dir(folder)
+            .unwrap()
+            .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+            .collect();
+        names.sort();
+        assert_eq!(
+            names,
+            FILES
+                .iter()
+                .map(|(name, ..)| format!("{name}.sql"))
+                .collect::<Vec<_>>()
+        );
+    }
+
+    #[test]
+    fn a_shape_is_the_sequence_stopped_at_its_place() {
+        assert!(FILES.is_sorted_by_key(|(_, shape, _)| *shape));
+        assert_eq!(files(Shape::First).last().unwrap().0, "11_maintenance");
+        assert_eq!(files(Shape::NEWEST).count(), FILES.len());
+    }
+
+    #[test]
+    fn each_shape_leaves_its_mark() {
+        for shape in Shape::ALL {
+            let mark = format!("'{}'", shape.mark());
+            let leaves = |(_, of, text): &&super::File| *of == shape && text.contains(&mark);
+            assert_eq!(FILES.iter().filter(leaves).count(), 1, "{mark}");
+            assert_eq!(Shape::marked(shape.mark()), Some(shape));
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Rows that are scheduled for later.
+
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+
+use crate::base::instant::Instant;
+use crate::domain::backoff;
+use crate::domain::histogram::ahead_bounds;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+use crate::store::service::partial_reads::{self, Part};
+
+queries! {
+    SCHEDULED = [include_str!("backlog/scheduled.sql")];
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WaitReason {
+    /// The back-off rule set the time.
+    BackOff,
+    /// The application or an operator set the time.
+    Planned,
+    /// Scheduled for infinity.
+    Parked,
+    /// Waiting for the coalesce worker.
+    Coalescing,
+}
+
+/// Rows of one table with the same reason to wait, the same number of tries and a similar time
+/// left.
+#[derive(Clone, Debug)]
+pub struct Scheduled {
+    pub table: WorkTable,
+    pub waits: WaitReason,
+    /// Tries so far, capped at the number where the delay stops growing.
+    pub tries: i32,
+    /// The index of the interval of [`ahead_bounds`] that contains the scheduled time, or `None`
+    /// when parked.
+    pub bucket: Option<usize>,
+    pub count: i64,
+    pub next: Instant,
+    pub latest: Instant,
+}
+
+/// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same
+/// rule as in [`backoff::explain`].
+pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
+    let sql = SCHEDULED;
+    let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
+        .filter_map(|tries| {
+            i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok()
+        })
+        .collect();
+    partial_reads::narrow(tx, Part::Scheduled).await;
+
+    let scheduled = statement(sql)
+        .up_to(partial_reads::cut(tx, Part::Scheduled))
+        .bind(delays)
+        .bind(ahead_bounds(tx.now()));
+    tx.rows("count the scheduled rows", scheduled).await
+}
+
+impl FromRow<'_, PgRow> for Scheduled {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let table: String = row.try_get("source_table")?;
+        let waits: String = row.try_get("waits")?;
+        let unknown = |column: &str| sqlx::Error::ColumnDecode {
+            index: column.to_owned(),
+            source: "unknown value".into(),
+        };
+
+        Ok(Self {
+            table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,
+            waits: match waits.as_str() {
+                "back-off" => WaitReason::BackOff,
+                "planned" => WaitReason::Planned,
+                "parked" => WaitReason::Parked,
+                "coalescing" => WaitReason::Coalescing,
+                _ => return Err(unknown("waits")),
+            },
+            tries: row.try_get("tries")?,
+            bucket: row
+                .try_get::<Option<i32>, _>("bucket")?
+                .and_then(|bucket| usize::try_from(bucket).ok()),
+            count: row.try_get("count")?,
+            next: row.try_get("next")?,
+            latest: row.try_get("latest")?,
+        })
+    }
+}

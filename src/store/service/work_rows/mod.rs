@@ -1,0 +1,119 @@
+//! Work rows: finding, locking and changing rows of wh_outbox, wh_inbox and wh_perspective_events.
+
+pub mod backlog;
+pub mod followers;
+pub mod overview;
+pub mod parks;
+pub mod poison;
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use super::writes::rows;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::message;
+use crate::domain::status::MessageStatus;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::lenient::LossyText;
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    BY_ID = [include_str!("by_id.sql")];
+}
+
+/// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
+///
+/// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
+pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Decoded<WorkRow>)>> {
+    tx.keyed(FIND, "message_id", ask(ids)).await
+}
+
+/// Identifies a work row. The id alone is not enough, because it may be in two tables
+/// (facts §6.24).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RowKey {
+    pub table: WorkTable,
+    pub message_id: Uuid,
+}
+
+impl FromRow<'_, PgRow> for RowKey {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            table: table(row)?,
+            message_id: row.try_get("message_id")?,
+        })
+    }
+}
+
+pub(super) const FIND: &str = "find the work rows";
+
+/// The query behind [`by_id`], for batching.
+pub fn ask(ids: &[Uuid]) -> Statement {
+    statement(BY_ID).bind(ids)
+}
+
+/// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to
+/// the lock timeout; otherwise it skips locked rows.
+pub async fn lock(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    ids: &[Uuid],
+    wait: bool,
+) -> Result<BTreeSet<Uuid>> {
+    rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
+}
+
+/// Decodes the `source_table` column.
+pub(in crate::store) fn table(row: &PgRow) -> Result<WorkTable, sqlx::Error> {
+    let table: String = row.try_get("source_table")?;
+    WorkTable::from_wh_name(&table).ok_or_else(|| sqlx::Error::ColumnDecode {
+        index: "source_table".into(),
+        source: "unknown work table".into(),
+    })
+}
+
+impl FromRow<'_, PgRow> for WorkRow {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            table: table(row)?,
+            message_id: row.try_get("message_id")?,
+            stream_id: row.try_get("stream_id")?,
+            message_type: row.try_get("message_type")?,
+            destination: row.try_get("destination")?,
+            handler_name: row.try_get("handler_name")?,
+            perspective_name: row.try_get("perspective_name")?,
+            event_id: row.try_get("event_id")?,
+            status: MessageStatus::from_bits(row.try_get("status")?),
+            attempts: row.try_get("attempts")?,
+            failures: row.try_get("failures")?,
+            error: row.try_get::<LossyText, _>("error")?.into(),
+            failure_reason: row
+                .try_get::<Option<i32>, _>("failure_reason")?
+                .map(FailureReason::from_i32),
+            instance_id: row.try_get("instance_id")?,
+            lease_expiry: row.try_get("lease_expiry")?,
+            scheduled_for: row.try_get("scheduled_for")?,
+            created_at: row.try_get("created_at")?,
+            processed_at: row.try_get("processed_at")?,
+            partition_number: row.try_get("partition_number")?,
+            coalesce_group: row.try_get("coalesce_group")?,
+            at_most_once: row
+                .try_get::<Option<Value>, _>("schedule")?
+                .as_ref()
+                .and_then(message::at_most_once),
+            state_missing: row.try_get("state_missing")?,
+            is_unstored: match row.try_get("is_unstored") {
+                Err(sqlx::Error::ColumnNotFound(_)) => false,
+                found => found?,
+            },
+        })
+    }
+}

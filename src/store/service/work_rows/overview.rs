@@ -1,0 +1,87 @@
+//! Counts the rows of each work table by state.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+
+use crate::base::instant::Instant;
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkState;
+use crate::error::Result;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::{
+    UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE,
+};
+use crate::store::service::partial_reads::{self, Part};
+
+queries! {
+    COUNT_OUTBOX = [UNPROCESSED_OUTBOX, COUNTS];
+    COUNT_INBOX = [UNPROCESSED_INBOX, COUNTS];
+    COUNT_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, COUNTS];
+}
+
+const COUNTS: &str = include_str!("overview/counts.sql");
+
+/// The unprocessed rows of one work table, in numbers.
+#[derive(Clone, Copy, Debug, Default, FromRow)]
+pub struct WorkCounts {
+    total: i64,
+    coalescing: i64,
+    leased: i64,
+    /// Rows that wait for a later time: parked, retrying or scheduled.
+    delayed: i64,
+    parked: i64,
+    retrying: i64,
+    /// Rows of any state with the Failed bit.
+    pub failed: i64,
+    /// Poison candidates of any state.
+    pub poison: i64,
+    /// Rows that may need an operator but that no index finds: their lease has no expiry, or their
+    /// grouping is overdue.
+    pub hidden: i64,
+    pub oldest: Option<Instant>,
+    pub oldest_waiting: Option<Instant>,
+}
+
+impl WorkCounts {
+    pub fn rows(&self, state: WorkState) -> i64 {
+        match state {
+            WorkState::Done => 0,
+            WorkState::Coalescing => self.coalescing,
+            WorkState::Leased => self.leased,
+            WorkState::Parked => self.parked,
+            WorkState::Retrying => self.retrying,
+            WorkState::Scheduled => self.delayed - self.parked - self.retrying,
+            WorkState::Waiting => self.total - self.coalescing - self.leased - self.delayed,
+        }
+    }
+}
+
+pub type States = BTreeMap<WorkTable, WorkCounts>;
+
+pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
+    const DOING: &str = "count the work rows";
+    let counted = tx.batch(DOING, ask(tx, min_attempts)).await?;
+    let tables = WorkTable::ALL.into_iter().zip(&counted);
+    tables
+        .map(|(table, rows)| Ok((table, read(DOING, rows)?.pop().unwrap_or_default())))
+        .collect()
+}
+
+/// The statements of [`states`].
+pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
+    let count = |table: WorkTable| {
+        let query = match table {
+            WorkTable::Outbox => COUNT_OUTBOX,
+            WorkTable::Inbox => COUNT_INBOX,
+            WorkTable::Perspective => COUNT_PERSPECTIVE,
+        };
+
+        statement(query)
+            .bind(min_attempts)
+            .up_to(partial_reads::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
+    };
+
+    WorkTable::ALL.map(count)
+}

@@ -1,0 +1,78 @@
+//! Reads from the audit log who parked a row and what its schedule was before.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::postgres::query::{NOTHING, Query};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    LATEST = [include_str!("parks/latest.sql")];
+
+    // Returns a row if any of our operations involved one of these messages.
+    // $1 message ids
+    CHANGED = ["SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
+}
+
+/// A park that, according to the audit log, was the last change to the row's schedule.
+#[derive(Clone, Debug, FromRow)]
+pub struct Park {
+    pub message_id: Uuid,
+    /// The table, by its short name.
+    pub source_table: String,
+    pub operation_id: Uuid,
+    pub actor: String,
+    pub reason: String,
+    pub started_at: Instant,
+    pub scheduled_before: Option<Instant>,
+    pub attempts_before: Option<i32>,
+    /// The schedule that the park set.
+    pub parked_for: Option<Instant>,
+}
+
+impl Park {
+    /// Whether `row` is still as this park left it.
+    ///
+    /// A different schedule means that someone else changed it. So does a different attempt count,
+    /// even with the same schedule, because parked rows are never claimed.
+    pub fn holds(&self, row: &WorkRow) -> bool {
+        self.message_id == row.message_id
+            && self.source_table == row.table.name()
+            && self.parked_for == row.scheduled_for
+            && self.attempts_before == Some(row.attempts)
+    }
+}
+
+/// Finds the parks of these messages that no later operation ended. Empty if the audit log is not
+/// readable.
+pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Park>> {
+    if message_ids.is_empty() {
+        return Ok(Vec::new());
+    }
+    let [parks] = tx.batch(DOING, [ask_latest(tx, message_ids)]).await?;
+    read(DOING, &parks)
+}
+
+const DOING: &str = "look up who parked the rows";
+
+/// The query behind [`latest`], for batching.
+pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+    ask(tx, LATEST, message_ids)
+}
+
+/// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these
+/// messages.
+pub(in crate::store) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+    ask(tx, CHANGED, message_ids)
+}
+
+fn ask(tx: &ReadTx<'_>, sql: Query, message_ids: &[Uuid]) -> Statement {
+    if !tx.capabilities().operations_readable {
+        return statement(NOTHING);
+    }
+    statement(sql).bind(message_ids).bind(tx.service())
+}

@@ -1,0 +1,196 @@
+//! Poison candidates and failed rows of the three work tables.
+
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row};
+use uuid::Uuid;
+
+use crate::base::instant::Instant;
+use crate::domain::filter::WorkFilter;
+use crate::domain::histogram::age_bounds;
+use crate::domain::sort_order::{CandidateOrder, TimeOrder};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::postgres::depth::Cut;
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::filters;
+use crate::store::service::filters::verdict_filter::{self, Admitted};
+use crate::store::service::fragments::on_work_rows;
+use crate::store::service::partial_reads::{self, Part};
+use crate::store::service::work_rows;
+
+queries! {
+    LIST = on_work_rows(include_str!("poison/list.sql"));
+    LIST_BY_TIME = on_work_rows(include_str!("poison/list_by_time.sql"));
+    HISTOGRAM = on_work_rows(include_str!("poison/histogram.sql"));
+}
+
+/// An index finds the rows with more attempts than this.
+const INDEXED_ABOVE: i32 = 5;
+
+/// Which candidates to list, and in what order.
+#[derive(Clone, Copy, Debug)]
+pub struct Candidates<'f> {
+    pub filter: &'f WorkFilter,
+    /// Whether to apply the signature and verdict conditions up front. That scans all rows, and
+    /// pays off when few of many match. Otherwise the caller judges each page.
+    pub judged: bool,
+    pub order: CandidateOrder,
+}
+
+/// The sort key of a candidate.
+#[derive(Clone, Copy, Debug)]
+pub struct CandidateKey {
+    pub table: WorkTable,
+    /// Attempts, or failures.
+    pub tries: i32,
+    pub created_at: Instant,
+    pub message_id: Uuid,
+}
+
+pub type Candidate = (CandidateKey, Decoded<WorkRow>);
+
+/// The row after which a page starts.
+#[derive(Clone, Debug)]
+pub struct Start {
+    /// Attempts or failures of the last row shown, or `None` when sorting by time alone.
+    pub tries: Option<i32>,
+    pub created_at: Instant,
+    pub message_id: Uuid,
+    /// Tables in which a row with the same tries, time and id has not been shown yet.
+    pub inclusive: Vec<WorkTable>,
+}
+
+/// Returns the first `limit` candidates after `after` from each table. The result is unsorted.
+pub async fn list(
+    tx: &mut ReadTx<'_>,
+    candidates: Candidates<'_>,
+    after: Option<&Start>,
+    limit: i64,
+) -> Result<Vec<Candidate>> {
+    let by_attempts = candidates.order == CandidateOrder::Attempts;
+    let sql = if by_attempts { LIST } else { LIST_BY_TIME };
+    let doing = "list the poison candidates";
+    let Candidates { filter, order, .. } = candidates;
+    let end = if order == CandidateOrder::Newest {
+        TimeOrder::Newest
+    } else {
+        TimeOrder::Oldest
+    };
+    let indexed = filter
+        .messages
+        .attempts
+        .least
+        .is_some_and(|least| least > INDEXED_ABOVE);
+    let cut = match indexed {
+        true if !filter.messages.is_judged() => None,
+        false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
+        _ => narrow(tx, filter, Part::Failed, end).await,
+    };
+    let admitted = if candidates.judged {
+        verdict_filter::work_rows(tx, candidates.filter).await?
+    } else {
+        Admitted::ANY
+    };
+    let list = filters::work_rows_up_to(sql, candidates.filter, &admitted, tx.now(), cut)
+        .bind(after.map(|after| after.created_at))
+        .bind(after.map(|after| after.message_id))
+        .bind(after.map(|after| {
+            after
+                .inclusive
+                .iter()
+                .map(|table| table.wh_name())
+                .collect::<Vec<_>>()
+        }))
+        .bind(limit)
+        .bind(ERROR_TEXT);
+
+    let list = if by_attempts {
+        list.bind(after.and_then(|after| after.tries))
+    } else {
+        list.bind(candidates.order == CandidateOrder::Newest)
+    };
+    tx.keyed(doing, "message_id", list).await
+}
+
+/// Narrows a very large outbox, unless the filter excludes it or names streams.
+async fn narrow(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    part: Part,
+    end: TimeOrder,
+) -> Option<Cut> {
+    let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
+    if has_outbox && filter.messages.stream_ids.is_empty() {
+        partial_reads::narrow_from(tx, part, end).await;
+    }
+    partial_reads::cut(tx, part)
+}
+
+impl FromRow<'_, PgRow> for CandidateKey {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        Ok(Self {
+            table: work_rows::table(row)?,
+            tries: row.try_get("tries")?,
+            created_at: row.try_get("created_at")?,
+            message_id: row.try_get("message_id")?,
+        })
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum CountBy {
+    /// failure_reason, as its number.
+    Reason,
+    /// Attempts, or a projection's failures if the schema counts them.
+    Attempts,
+    Type,
+    Destination,
+    Table,
+    /// Tenant, as the scope of the message or its event names it.
+    Tenant,
+    /// The age bucket, as numbered by `width_bucket`.
+    Age,
+    /// The error text alone.
+    Error,
+}
+
+impl CountBy {
+    fn word(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// Failed rows with the same key and, if requested, the same error text.
+#[derive(Clone, Debug, FromRow)]
+pub struct Counted {
+    pub key: Option<String>,
+    pub error: Option<String>,
+    pub count: i64,
+    pub oldest: Instant,
+    pub newest: Instant,
+}
+
+/// Counts the unprocessed rows with the Failed bit in all three tables.
+///
+/// Each table's groups are streamed to `take`, so memory does not grow with the number of error
+/// texts. Counting by error yields one group per text.
+pub async fn count(
+    tx: &mut ReadTx<'_>,
+    filter: &WorkFilter,
+    by: CountBy,
+    mut take: impl FnMut(Counted),
+) -> Result<()> {
+    let sql = HISTOGRAM;
+    let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
+    let admitted = verdict_filter::work_rows(tx, filter).await?;
+    let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
+        .bind(by.word())
+        .bind(age_bounds(tx.now()))
+        .bind(by == CountBy::Error)
+        .bind(ERROR_TEXT);
+
+    tx.each("count the failed rows", count, &mut take).await
+}

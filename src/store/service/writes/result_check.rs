@@ -1,0 +1,232 @@
+//! Compares work rows and dead letters with the record of a change.
+//!
+//! An undo uses this to detect later changes. A change uses it before committing to verify its own
+//! result, which a trigger or rule may have altered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use super::linked;
+use crate::domain::tables::WorkTable;
+use crate::error::{Error, ExitStatus, Result};
+use crate::invocation::suggest::command;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::schema::columns::is_known;
+
+queries! {
+    DEAD_LETTERS = [include_str!("result_check/dead_letters.sql")], tables: ["wh_dead_letters"];
+    INBOX_SPLIT = [include_str!("result_check/inbox_split.sql")], needs: ["wh_inbox_state"],
+        tables: ["wh_inbox"];
+    ROWS = [include_str!("result_check/rows.sql")],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
+}
+
+/// How a row differs from its record.
+#[derive(Clone, Debug, FromRow)]
+pub struct RowDifference {
+    ordinal: i32,
+    /// Whether the row exists.
+    pub here: bool,
+    pub columns: Vec<String>,
+    /// Whether the service would recover the dead letter by itself once it is restored.
+    #[sqlx(default)]
+    pub due: bool,
+}
+
+/// Items of an operation by their ordinal.
+pub type ByOrdinal<T> = BTreeMap<i32, T>;
+
+/// Compares work rows with the state in which `operation` left them.
+pub async fn rows(
+    tx: &mut ReadTx<'_>,
+    table: WorkTable,
+    operation: Uuid,
+    ordinals: &[i32],
+) -> Result<ByOrdinal<RowDifference>> {
+    compare(tx, rows_sql(tx, table), operation, ordinals, Vec::new()).await
+}
+
+/// Compares dead letters with the state in which `operation` left them.
+pub async fn dead_letters(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    ordinals: &[i32],
+) -> Result<ByOrdinal<RowDifference>> {
+    compare(tx, dead_letters_sql(), operation, ordinals, Vec::new()).await
+}
+
+/// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead
+/// letters.
+pub fn ask(
+    tx: &ReadTx<'_>,
+    table: Option<WorkTable>,
+    operation: Uuid,
+    ordinals: &[i32],
+) -> Statement {
+    let sql = table.map_or_else(dead_letters_sql, |table| rows_sql(tx, table));
+    sql.bind(operation).bind(ordinals).bind(Vec::<Value>::new())
+}
+
+fn dead_letters_sql() -> Statement {
+    statement(DEAD_LETTERS).on("wh_dead_letters")
+}
+
+fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
+    let sql = match table {
+        WorkTable::Inbox if tx.capabilities().split_inbox() => INBOX_SPLIT,
+        _ => ROWS,
+    };
+    statement(sql).on(table.wh_name())
+}
+
+async fn compare(
+    tx: &mut ReadTx<'_>,
+    sql: Statement,
+    operation: Uuid,
+    ordinals: &[i32],
+    given: Vec<Value>,
+) -> Result<ByOrdinal<RowDifference>> {
+    if ordinals.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
+    let rows: Vec<RowDifference> = tx
+        .rows("compare the rows with the saved rows", compare)
+        .await?;
+    Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
+}
+
+/// The column values assigned to an item's row since its before-image was recorded.
+#[derive(Clone, Debug)]
+pub struct AssignedValues {
+    pub ordinal: i32,
+    pub message_id: Uuid,
+    pub columns: Value,
+}
+
+/// Runs `change`, which returns the messages that it changed, and verifies the result.
+///
+/// Fails (1) unless each row equals its before-image plus the assigned values, and its dead letters
+/// are unchanged.
+pub async fn change_rows(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    operation: Uuid,
+    mut items: Vec<AssignedValues>,
+    change: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<BTreeSet<Uuid>>,
+) -> Result<BTreeSet<Uuid>> {
+    let messages: Vec<Uuid> = items.iter().map(|item| item.message_id).collect();
+    let letters = linked::look(tx, &messages).await?;
+    let changed = change(tx).await?;
+    items.retain(|item| changed.contains(&item.message_id));
+    check_rows(tx, table, operation, items).await?;
+
+    if linked::look(tx, &messages).await? != letters {
+        return Err(deviation("one of the message's dead letters also changed"));
+    }
+    Ok(changed)
+}
+
+/// Fails (1) unless each work row equals its before-image plus the assigned values.
+pub async fn check_rows(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    operation: Uuid,
+    items: Vec<AssignedValues>,
+) -> Result<()> {
+    let sql = rows_sql(tx, table);
+    let tables: &[&str] = match table {
+        WorkTable::Inbox => &["wh_inbox", "wh_inbox_state"],
+        _ => &[table.wh_name()],
+    };
+    let items = items
+        .into_iter()
+        .map(|item| (item.ordinal, item.columns))
+        .collect();
+
+    check(tx, sql, tables, operation, items).await
+}
+
+/// Fails (1) unless each dead letter equals its before-image plus the assigned values.
+pub async fn check_dead_letters(
+    tx: &mut AuditedTx<'_>,
+    operation: Uuid,
+    items: Vec<(i32, Value)>,
+) -> Result<()> {
+    check(
+        tx,
+        dead_letters_sql(),
+        &["wh_dead_letters"],
+        operation,
+        items,
+    )
+    .await
+}
+
+async fn check(
+    tx: &mut AuditedTx<'_>,
+    sql: Statement,
+    tables: &[&str],
+    operation: Uuid,
+    items: Vec<(i32, Value)>,
+) -> Result<()> {
+    let (ordinals, given): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
+    for row in compare(tx, sql, operation, &ordinals, given)
+        .await?
+        .into_values()
+    {
+        if !row.here {
+            return Err(deviation(&format!("it is not in {}", tables[0])));
+        }
+
+        // Plans make no promise about columns that this program does not know.
+        let known = |column: &String| tables.iter().any(|table| is_known(table, column));
+        let columns: Vec<String> = row.columns.into_iter().filter(known).collect();
+        if !columns.is_empty() {
+            return Err(deviation(&format!(
+                "unexpected {} in {}",
+                columns.join(", "),
+                tables[0]
+            )));
+        }
+    }
+    Ok(())
+}
+
+#[derive(FromRow)]
+struct Deviation {
+    id: Uuid,
+    wrong: String,
+}
+
+/// Runs queries for deviations from the plan, and fails (1) if one finds any.
+pub(super) async fn expect_no_deviations<const N: usize>(
+    tx: &mut AuditedTx<'_>,
+    looks: [Statement; N],
+) -> Result<()> {
+    let doing = "verify the result";
+    for rows in tx.batch(doing, looks).await? {
+        if let Some(found) = read::<Deviation>(doing, &rows)?
+            .iter()
+            .min_by_key(|found| found.id)
+        {
+            return Err(deviation(&format!(
+                "dead letter {}: {}",
+                found.id, found.wrong
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// The error for a change whose result differs from its plan.
+pub(in crate::store) fn deviation(what: &str) -> Error {
+    let message = format!("the result in the database differs from the plan: {what}");
+    Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
+}

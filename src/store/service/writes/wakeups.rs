@@ -1,0 +1,123 @@
+//! Wakes the service's instances so that a change takes effect before their next poll (facts §5).
+//!
+//! Our own notifications are part of the transaction, so they are delivered only if it commits. The
+//! service's functions and triggers may only queue theirs, which we send after the commit.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{read, read_ids};
+use crate::store::postgres::session::Limits;
+use crate::store::postgres::statement::statement;
+use crate::store::service::health::instances;
+
+queries! {
+    // Notifies the owner of each stream when the transaction commits, and returns the owners.
+    // $1 payload  $2 streams
+    OWNERS = ["
+        SELECT a.assigned_instance_id, pg_notify('wh_work_i_' || a.assigned_instance_id, $1)
+        FROM wh_active_streams AS a
+        WHERE a.stream_id = ANY ($2::uuid[]) AND a.assigned_instance_id IS NOT NULL"];
+
+    // Returns a row if the service assigns work by its partition map.
+    BY_MAP = ["
+        SELECT true FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
+        needs: ["wh_settings"];
+
+    // Sends all queued notifications, whoever queued them. One call is enough, because others send
+    // those queued later.
+    QUEUED = ["SELECT ring_doorbells(10000)"], needs: ["function ring_doorbells"];
+
+    // Notifies these instances when the transaction commits.
+    // $1 payload  $2 instances
+    INSTANCES = ["
+        SELECT pg_notify('wh_work_i_' || instance_id, $1) FROM unnest($2::uuid[]) AS instance (instance_id)"];
+}
+
+/// Wakes instances that look for due dead letters.
+pub const DEAD_LETTER: &str = "deadletter";
+
+/// Who is woken.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Notified {
+    /// The owner of every stream.
+    Owners,
+    /// All live instances, with their count. Used if no live owner is known for a row.
+    Everyone(usize),
+    /// No instance is alive, so the rows wait until one starts and polls.
+    Nobody,
+}
+
+impl Notified {
+    /// A short phrase for reports. It must also be true of a dry run, which wakes nobody.
+    pub fn phrase(self) -> String {
+        match self {
+            Self::Owners => "the instance that owns the stream is notified".to_owned(),
+            Self::Everyone(1) => "the live instance is notified".to_owned(),
+            Self::Everyone(live) => format!("all {live} live instances are notified"),
+            Self::Nobody => {
+                "no instance of the service is running, so work waits until one starts".to_owned()
+            }
+        }
+    }
+}
+
+/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a
+/// stream has no live owner, or the service assigns partitions instead of streams.
+pub async fn work(
+    tx: &mut AuditedTx<'_>,
+    table: WorkTable,
+    streams: &[Option<Uuid>],
+) -> Result<Notified> {
+    let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
+    let owned: Vec<Uuid> = owned.into_iter().collect();
+    let doing = "notify the stream owners";
+    let owners = statement(OWNERS).bind(table.name()).bind(&owned);
+
+    // With a partition map, a stream only records who claimed it last (facts §1.6).
+    let may_have_map = tx.capabilities().table("wh_partition_ownership");
+    let by_map = statement(if may_have_map { BY_MAP } else { NOTHING });
+    let instances = instances::ask(tx).doing(instances::DOING);
+    let [instances, owners, by_map] = tx.batch(doing, [instances, owners, by_map]).await?;
+    let live: Vec<Uuid> = instances::live_among(read(instances::DOING, &instances)?).collect();
+    if live.is_empty() {
+        return Ok(Notified::Nobody);
+    }
+
+    let owners: Vec<Uuid> = read_ids(doing, &owners)?;
+    let all_owned = owners.len() == owned.len() && owners.iter().all(|owner| live.contains(owner));
+    if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
+        return Ok(Notified::Owners);
+    }
+
+    notify(tx, table.name(), &live).await?;
+    Ok(Notified::Everyone(live.len()))
+}
+
+/// Wakes every live instance and returns how many there are.
+pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<usize> {
+    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
+    notify(tx, payload, &live).await?;
+    Ok(live.len())
+}
+
+/// Sends the notifications that the service's functions queued in a committed transaction. Errors
+/// are ignored, because the change succeeded and the next call by any instance sends them.
+pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
+    if committed.capabilities().function("ring_doorbells") {
+        committed.settle_again(limits);
+        let _ = committed
+            .batch("send the queued notifications", [statement(QUEUED)])
+            .await;
+    }
+}
+
+async fn notify(tx: &mut AuditedTx<'_>, payload: &'static str, instances: &[Uuid]) -> Result<()> {
+    let notify = statement(INSTANCES).bind(payload).bind(instances.to_vec());
+    tx.enqueue("notify the instances", notify).await
+}

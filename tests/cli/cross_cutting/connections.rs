@@ -1,0 +1,276 @@
+//! Finding the server and securing the connection, tested with real certificates, a standby and a
+//! redirected host name.
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tempfile::TempDir;
+use whizbang::testing::server::{Listen, OwnedServer, Server, ServerSpec};
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::screens::Screens;
+
+/// A certificate as OpenSSL made it for years, without extensions, and its key.
+const VERSION_1: &str = include_str!("../../fixtures/certificates/version_1.pem");
+
+struct PrivateServer {
+    server: OwnedServer,
+    folder: TempDir,
+}
+
+impl PrivateServer {
+    fn start(folder: TempDir) -> Self {
+        let spec = ServerSpec {
+            folder: folder.path().to_path_buf(),
+            listen: Listen::SocketAndTcp(0),
+            settings: Vec::new(),
+            durable: false,
+        };
+
+        Self {
+            server: Server::start(&spec).unwrap().stop_when_dropped(),
+            folder,
+        }
+    }
+
+    fn data(&self) -> PathBuf {
+        self.folder.path().join("data")
+    }
+
+    fn ask(&self, sql: &str) -> String {
+        let output = Command::new(self.server.psql())
+            .args([&self.server.url("postgres"), "-XAtc", sql])
+            .output();
+        let output = output.unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap().trim().to_owned()
+    }
+
+    /// Reloads settings and certificates, and waits until a new session sees them.
+    fn reload(&self) {
+        let loaded = || self.ask("SELECT pg_conf_load_time()");
+        let before = loaded();
+        self.ask("SELECT pg_reload_conf()");
+        while loaded() == before {}
+    }
+
+    /// Makes the server present this certificate.
+    fn show(&self, certificate: &str, key: &str) {
+        let owner = fs::metadata(self.data()).unwrap();
+        for (name, text) in [("server.crt", certificate), ("server.key", key)] {
+            let path = self.data().join(name);
+            fs::write(&path, text).unwrap();
+            fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
+            chown(&path, Some(owner.uid()), Some(owner.gid())).unwrap();
+        }
+
+        self.ask("ALTER SYSTEM SET ssl = on");
+        self.reload();
+    }
+
+    /// `doctor` against `name`, which is given this server's address.
+    fn doctor(&self, name: &str, parameters: &str) -> Output {
+        let password = self.server.password().unwrap();
+        let port = self.server.port();
+        let url = format!(
+            "postgresql://postgres:{password}@{name}:{port}/postgres?hostaddr=127.0.0.1&{parameters}"
+        );
+        doctor(&url)
+    }
+}
+
+fn doctor(url: &str) -> Output {
+    Whizbang::without_database()
+        .env("DATABASE_URL", url)
+        .args(["doctor", "-o", "json"])
+        .run()
+}
+
+/// The result of one `doctor` check.
+fn found(output: Output, check: &str) -> String {
+    let report = output.expect_status(0).json();
+    let findings = report["data"].as_array().unwrap().iter();
+    let finding = findings
+        .clone()
+        .find(|finding| finding["check"] == check)
+        .unwrap();
+    finding["finding"].as_str().unwrap().to_owned()
+}
+
+fn shell(folder: &Path, command: &str) -> String {
+    let output = Command::new("sh")
+        .args(["-ec", command])
+        .current_dir(folder)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{command}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// The backquoted parts of a text, in order.
+fn quoted(text: &str) -> Vec<&str> {
+    text.split('`').skip(1).step_by(2).collect()
+}
+
+#[test]
+fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
+    let mut screens = Screens::new();
+    let server = PrivateServer::start(tempfile::tempdir().unwrap());
+    server.show(VERSION_1, VERSION_1);
+
+    let without_port = |text: &str| text.replace(&format!(":{}", server.server.port()), ":[port]");
+    let output = server
+        .doctor("db.example", "sslmode=require")
+        .expect_status(8);
+    screens.add_text("a certificate of version 1", without_port(&output.stderr));
+
+    // Run the advice as printed, except that psql is pointed at this server.
+    let told = output.stderr.replace('\n', " ");
+    let remedy = quoted(&told)
+        .into_iter()
+        .find(|command| command.starts_with("openssl"))
+        .unwrap()
+        .to_owned();
+    shell(&server.data(), &remedy);
+    server.reload();
+
+    let trusted = server.data().join("server.crt");
+    let roots = format!("sslrootcert={}", trusted.display());
+    let unverified = found(server.doctor("db.example", "sslmode=require"), "connection");
+    screens.add_text("without a root certificate", without_port(&unverified));
+
+    for mode in ["verify-ca", "verify-full", "require"] {
+        let output = server.doctor("db.example", &format!("sslmode={mode}&{roots}"));
+        let connection = found(output, "connection");
+        screens.add_text(mode, without_port(&connection));
+
+        let output = server
+            .doctor("other.example", &format!("sslmode={mode}&{roots}"))
+            .expect_status(8);
+        screens.add_text(
+            &format!("{mode} with another name"),
+            without_port(&output.stderr),
+        );
+    }
+
+    // The parameters that a managed service hands out, and the replacement that we suggest.
+    let service = "sslmode=require&channel_binding=require";
+    let output = server.doctor("db.example", service).expect_status(78);
+    let told = output.stderr.replace('\n', " ");
+    let better = *quoted(&told).first().unwrap();
+    let url = format!(
+        "postgresql://postgres:{}@db.example:{}/postgres?hostaddr=127.0.0.1&{better}",
+        server.server.password().unwrap(),
+        server.server.port()
+    );
+    let program = Whizbang::without_database()
+        .env("DATABASE_URL", url)
+        .env("SSL_CERT_FILE", trusted);
+    let output = program.args(["doctor", "-o", "json"]).run();
+    screens.add_text("as advised", without_port(&found(output, "connection")));
+}
+
+#[test]
+fn the_first_suitable_server_is_used() {
+    let mut screens = Screens::new();
+    let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
+    let copy = tempfile::tempdir().unwrap();
+    drop(primary.server);
+
+    shell(
+        copy.path(),
+        &format!(
+            "cp -a {}/. . && cp -a data/PG_VERSION data/standby.signal",
+            primary.folder.path().display()
+        ),
+    );
+
+    primary = PrivateServer::start(primary.folder);
+    let standby = PrivateServer::start(copy);
+    let first = standby.server.port();
+    let second = primary.server.port();
+
+    // Nothing listens at port 1.
+    let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
+    let password = primary.server.password().unwrap();
+    let taken = |wanted: &str| {
+        doctor(&format!(
+            "postgresql://postgres:{password}@{servers}/postgres?target_session_attrs={wanted}"
+        ))
+    };
+
+    for (wanted, port) in [
+        ("any", first),
+        ("read-write", second),
+        ("read-only", first),
+        ("primary", second),
+        ("standby", first),
+        ("prefer-standby", first),
+    ] {
+        let connection = found(taken(wanted), "connection");
+        assert!(
+            connection.contains(&format!("127.0.0.1:{port}/postgres")),
+            "{wanted}: {connection}"
+        );
+    }
+
+    drop(standby);
+    assert!(found(taken("prefer-standby"), "connection").contains(&format!("127.0.0.1:{second}/")));
+
+    let output = taken("standby").expect_status(8);
+    screens.add(&output);
+    assert!(!output.stderr.contains(password));
+}
+
+#[test]
+fn services_passwords_and_dotnet_connection_strings_work() {
+    let mut screens = Screens::new();
+    let server = PrivateServer::start(tempfile::tempdir().unwrap());
+    let password = server.server.password().unwrap();
+    let port = server.server.port();
+    server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
+
+    let program = || Whizbang::without_database().args(["doctor", "-o", "json"]);
+
+    let with_files = program().env("PGSERVICE", "shop");
+    let service = format!("[shop]\nhost=localhost\nport={port}\nuser=postgres\ndbname=postgres\n");
+    fs::write(with_files.home().join(".pg_service.conf"), service).unwrap();
+
+    let passwords = with_files.home().join(".pgpass");
+    fs::write(
+        &passwords,
+        format!("localhost:{port}:*:postgres:{password}\n"),
+    )
+    .unwrap();
+    fs::set_permissions(&passwords, fs::Permissions::from_mode(0o600)).unwrap();
+    assert!(
+        found(with_files.run(), "connection")
+            .contains(&format!("postgres@localhost:{port}/postgres"))
+    );
+
+    for string in [
+        format!(
+            "\"Host=127.0.0.1;Port={port};Username=ann;Password='a@b#c;d';Database=postgres;Pooling=true\"\n"
+        ),
+        format!("postgresql://ann:a@b#c;d@127.0.0.1:{port}/postgres"),
+        format!("jdbc:postgresql://127.0.0.1:{port}/postgres?user=ann&password=a%40b%23c%3Bd"),
+    ] {
+        let output = program().env("WHIZBANG_DATABASE_URL", &string).run();
+        assert!(
+            found(output, "connection").contains("ann@127.0.0.1"),
+            "{string}"
+        );
+    }
+
+    // A later part of the password may look like anything.
+    let broken =
+        format!("Host=127.0.0.1;Port={port};Username=ann;Password=a@b#c;d;Database=postgres");
+    let output = program()
+        .env("WHIZBANG_DATABASE_URL", broken)
+        .run()
+        .expect_status(78);
+    assert!(!output.stderr.contains("b#c"), "{}", output.stderr);
+    screens.add(&output);
+}

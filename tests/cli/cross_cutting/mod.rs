@@ -1,0 +1,36 @@
+//! Rules that hold for many commands.
+
+mod change_report;
+mod connections;
+mod conventions;
+mod error_texts;
+pub mod failures;
+mod files;
+mod filters;
+mod fleet;
+mod inputs;
+mod intended_rows;
+mod json_reports;
+mod large_tables;
+mod markdown;
+mod mixed_schemas;
+mod newer_schema;
+mod no_ops;
+mod notify;
+mod odd_databases;
+mod other_ids;
+mod pager;
+mod production;
+mod program_names;
+pub mod rerun;
+mod result_check;
+mod roles;
+mod round_trips;
+mod service_health;
+mod short_ids;
+mod side_effects;
+mod stopped_instance;
+mod suggested_commands;
+mod view_log;
+mod visibility;
+pub mod work_rows;

@@ -1,0 +1,205 @@
+//! A role with the grants that a release printed keeps working on the newest schema.
+
+use serde_json::Value;
+use uuid::Uuid;
+use whizbang::testing::whizbang_schema::Shape;
+
+use super::{OPERATOR, Role, warnings};
+use crate::migrate::grants::READS;
+use crate::support::command::Output;
+use crate::support::data::DeadLetter;
+use crate::support::database::{SCHEMA, TestDatabase};
+use crate::support::era::Era;
+use crate::support::release::Release;
+use crate::support::row::Row;
+use crate::support::template;
+
+async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> Role<'a> {
+    let role = Role::without_grants(db, "").await;
+    db.psql(&release.grants(file, &role.name)).expect_status(0);
+
+    // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases
+    // relied on that default for `audit verify` too.
+    db.execute(&format!(
+        "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC;
+         GRANT EXECUTE ON FUNCTION whizbang_operator.items_digest(uuid),
+           whizbang_operator.items_digest(uuid, integer),
+             whizbang_operator.prunes_of TO PUBLIC"
+    ))
+    .await;
+    role
+}
+
+/// Counts the warnings about skipped checks, of which there is at most one.
+fn skipped(output: &Output) -> usize {
+    let count = warnings(output)
+        .iter()
+        .filter(|line| line.contains("grants"))
+        .count();
+    assert!(count <= 1, "{}", output.stderr);
+    count
+}
+
+async fn reads_work(role: &Role<'_>) {
+    let id = Uuid::now_v7();
+    role.db.insert(Row::live_instance()).await;
+    role.db.insert(Row::outbox().id(id).stream(id)).await;
+    role.db
+        .insert(DeadLetter::outbox().source(id).stream(id))
+        .await;
+
+    let id = id.to_string();
+    for args in READS.iter().filter(|args| !args.contains(&"--raw")) {
+        let args: Vec<&str> = args
+            .iter()
+            .map(|word| if *word == "ID" { &id } else { *word })
+            .collect();
+        let output = role.run(&args);
+        assert_eq!(output.status, 0, "{args:?}: {}", output.stderr);
+        skipped(&output);
+    }
+
+    let checked = role.run(&["check"]);
+    skipped(&checked);
+    assert_eq!(
+        checked.status,
+        Role::new(role.db, "", OPERATOR)
+            .await
+            .run(&["check"])
+            .status,
+        "{checked:#?}"
+    );
+}
+
+/// Runs each command on one outbox message. Returns the result of [`skipped`] for each.
+async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
+    let stream = Uuid::now_v7();
+    let id = role.db.insert(Row::stored_event(stream, 1)).await;
+    role.db.insert(Row::outbox().id(id).stream(stream)).await;
+
+    let id = id.to_string();
+    let run = |command: &&[&str]| {
+        let output = role.change(&[*command, &[&*id]].concat());
+        assert_eq!(
+            output.status, 0,
+            "{command:?}: {}{}",
+            output.stdout, output.stderr
+        );
+        assert_eq!(output.json()["summary"]["done"], 1, "{command:?}");
+        skipped(&output)
+    };
+
+    commands.iter().map(run).collect()
+}
+
+const CHANGES: [&[&str]; 6] = [
+    &["park"],
+    &["unpark"],
+    &["promote", "--generation", "v1"],
+    &["dlq", "unhold"],
+    &["dlq", "hold"],
+    &["replay", "--assume-own", "--allow-out-of-order"],
+];
+
+#[tokio::test]
+async fn an_operator_of_130171d_keeps_working() {
+    // This release knew no era after D, so the service was upgraded after the grants were made.
+    let db = TestDatabase::new(Era::D).await;
+    let role = granted_by(&db, Release::FIRST, "grants-d.sql").await;
+    db.execute(&format!(
+        "SET search_path = {SCHEMA}; {}",
+        template::upgrade(Shape::D, Shape::Complete)
+    ))
+    .await;
+    reads_work(&role).await;
+
+    // The upgraded service's own functions need more grants for a replay.
+    changes_work(&role, &CHANGES[..5]).await;
+    role.follow_doctor();
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+}
+
+#[tokio::test]
+async fn an_operator_of_1f0b279_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
+    reads_work(&role).await;
+    changes_work(&role, &CHANGES[..5]).await;
+
+    // The fixture was printed for a schema without these tables. The service's own recovery
+    // function uses them, so that release needed the grants too.
+    let tables = "wh_stream_lifecycle, wh_stream_type_policies";
+    db.execute(&format!(
+        "GRANT SELECT, INSERT, UPDATE ON {tables} TO {}",
+        role.name
+    ))
+    .await;
+    assert_eq!(
+        changes_work(&role, &[CHANGES[2], CHANGES[5]]).await.last(),
+        Some(&1),
+        "replay skips its new checks"
+    );
+
+    role.follow_doctor();
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+}
+
+#[tokio::test]
+async fn an_operator_of_c641d06_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::THIRD, "grants-operator.sql").await;
+    reads_work(&role).await;
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+    assert_eq!(role.complaints(), [] as [Value; 0]);
+}
+
+#[tokio::test]
+async fn a_reader_of_1f0b279_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::SECOND, "grants-reader.sql").await;
+    reads_work(&role).await;
+    role.follow_doctor();
+}
+
+#[tokio::test]
+async fn a_reader_of_c641d06_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::THIRD, "grants-reader.sql").await;
+    reads_work(&role).await;
+    assert_eq!(role.complaints(), [] as [Value; 0]);
+}
+
+#[tokio::test]
+async fn an_approver_of_1f0b279_keeps_working() {
+    an_approver_keeps_working(Release::SECOND).await;
+}
+
+#[tokio::test]
+async fn an_approver_of_c641d06_keeps_working() {
+    an_approver_keeps_working(Release::THIRD).await;
+}
+
+async fn an_approver_keeps_working(release: Release) {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)")
+        .await;
+    db.insert(DeadLetter::outbox()).await;
+
+    let operator = granted_by(&db, release, "grants-operator.sql").await;
+    let planned = operator
+        .change(&["dlq", "hold", "--all"])
+        .expect_status(5)
+        .json();
+    let operation = planned["summary"]["operation_id"].as_str().unwrap();
+    let approver = granted_by(&db, release, "grants-approver.sql").await;
+    approver
+        .change(&["operation", "approve", operation])
+        .expect_status(0);
+    assert_eq!(
+        operator
+            .change(&["operation", "apply", operation])
+            .expect_status(0)
+            .json()["summary"]["done"],
+        1
+    );
+}

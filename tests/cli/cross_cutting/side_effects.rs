@@ -1,0 +1,159 @@
+//! What the service's triggers write during a change is either restored or reported.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::cross_cutting::rerun::{change, done, import, move_to_file, operation, promote};
+use crate::on_eras;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_eras!(
+    [era_c C, era_e_plus EPlus]
+    a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo,
+    side_effects_are_unknown_without_track_counts,
+);
+on_eras!(
+    [era_e_plus EPlus]
+    undoing_a_promote_keeps_collective_progress,
+    restoring_a_purge_brings_collective_progress_back,
+    a_recovered_dead_letter_does_not_abandon_its_event,
+    undoing_an_import_keeps_collective_progress,
+);
+
+/// Undoes the last change, and returns the warnings.
+fn undo_warnings(db: &TestDatabase) -> String {
+    change(db, &["undo"]).expect_status(0).json()["summary"]["warnings"].to_string()
+}
+
+async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: TestDatabase) {
+    db.execute(
+        "CREATE TABLE history (id uuid) PARTITION BY HASH (id);
+         CREATE TABLE history_all PARTITION OF history FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+         CREATE FUNCTION remember() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
+             'BEGIN INSERT INTO history VALUES (NEW.message_id); RETURN NULL; END';
+         CREATE TRIGGER remember AFTER INSERT ON wh_outbox FOR EACH ROW
+           EXECUTE FUNCTION remember()",
+    )
+    .await;
+
+    // The trial before each change inserts an outbox row too. That must not count.
+    let letter = db.insert(DeadLetter::alone()).await.to_string();
+    assert_eq!(
+        done(&db, &["dlq", "note", &letter, "seen"])["after"]["side_effects"],
+        Value::Null
+    );
+
+    let replayed = done(&db, &["replay", &letter]);
+    assert_eq!(replayed["after"]["side_effects"], json!(["history"]));
+    assert!(
+        replayed["warnings"].to_string().contains("history"),
+        "{replayed}"
+    );
+    assert!(undo_warnings(&db).contains("history"));
+}
+
+async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    db.execute(&format!(
+        "ALTER DATABASE {} SET track_counts = off",
+        db.name()
+    ))
+    .await;
+
+    let row = db.insert(Row::outbox()).await.to_string();
+    assert_eq!(
+        done(&db, &["park", &row])["after"]["side_effects"],
+        "unknown"
+    );
+    screens.add_text("warnings", undo_warnings(&db));
+}
+
+/// Adds a collective item that one handler has finished and another has begun. Returns the item and
+/// its event.
+async fn half_applied(db: &TestDatabase) -> (Uuid, Uuid) {
+    let stream = Uuid::now_v7();
+    let event = db.insert(Row::stored_event(stream, 1)).await;
+    db.execute(&format!(
+        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, completed,
+           applied_at)
+         VALUES ('{event}', 'AddBonus', gen_random_uuid(), false, now()), ('{event}', 'Rename',
+           gen_random_uuid(), true, now())"
+    ))
+    .await;
+
+    let item = Row::perspective_event()
+        .stream(stream)
+        .event(event)
+        .perspective("__collective__");
+    (db.insert(item).await, event)
+}
+
+async fn progress(db: &TestDatabase) -> Value {
+    db.scalar(
+        "SELECT coalesce(jsonb_agg(p ORDER BY entry_key), '[]') \
+         FROM wh_collective_apply_progress AS p",
+    )
+    .await
+}
+
+async fn undoing_a_promote_keeps_collective_progress(db: TestDatabase) {
+    let (item, _) = half_applied(&db).await;
+    let before = db.checksum_wh_tables().await;
+    let promoted = promote(&db, item);
+    assert_eq!(progress(&db).await.as_array().unwrap().len(), 3);
+    done(&db, &["undo", &promoted]);
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+async fn restoring_a_purge_brings_collective_progress_back(db: TestDatabase) {
+    let (item, _) = half_applied(&db).await;
+    promote(&db, item);
+    done(&db, &["dlq", "give-up", &item.to_string()]);
+    db.execute("UPDATE wh_dead_letters SET dead_lettered_at = now() - interval '200 days'")
+        .await;
+
+    let before = db.checksum_wh_tables().await;
+    let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
+    assert_eq!(progress(&db).await.as_array().unwrap().len(), 1);
+
+    done(&db, &["dlq", "restore", &purged]);
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+async fn a_recovered_dead_letter_does_not_abandon_its_event(db: TestDatabase) {
+    let (item, _) = half_applied(&db).await;
+    let before = progress(&db).await;
+    promote(&db, item);
+    db.execute(
+        "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now() - interval '200 days',
+         dead_lettered_at = now() - interval '200 days'",
+    )
+    .await;
+
+    let purged = operation(change(&db, &["dlq", "purge", "--older-than", "90d"]));
+    done(&db, &["dlq", "restore", &purged]);
+    assert_eq!(progress(&db).await, before);
+
+    let exported = move_to_file(&db, &["--status", "recovered"]).await;
+    import(&db, &exported, &[]).expect_status(0);
+    assert_eq!(progress(&db).await, before);
+}
+
+async fn undoing_an_import_keeps_collective_progress(db: TestDatabase) {
+    let (item, event) = half_applied(&db).await;
+    promote(&db, item);
+    let exported = move_to_file(&db, &[]).await;
+    db.execute(&format!(
+        "INSERT INTO wh_collective_apply_progress (event_id, entry_key, through_id, applied_at)
+         VALUES ('{event}', 'AddBonus', gen_random_uuid(), now())"
+    ))
+    .await;
+
+    let before = progress(&db).await;
+    let imported = operation(import(&db, &exported, &[]));
+    done(&db, &["undo", &imported]);
+    assert_eq!(progress(&db).await, before);
+}

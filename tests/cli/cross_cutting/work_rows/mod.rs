@@ -1,0 +1,72 @@
+//! The verbs on work rows, and what the service does after them.
+
+mod contention;
+mod follower_counts;
+mod guards;
+mod inbox_retention;
+mod live_instances;
+mod same_stream;
+mod undo_command;
+mod unreadable;
+mod wakeups;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::row::{Row, time};
+
+/// A change with a reason, approved, as JSON.
+fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
+    Whizbang::new(db)
+        .args(args.iter().copied())
+        .args(["--reason", "test", "--yes", "-o", "json"])
+}
+
+#[track_caller]
+pub fn change(db: &TestDatabase, status: i32, args: &[&str]) -> Output {
+    program(db, args).run().expect_status(status)
+}
+
+pub fn item(output: &Output) -> Value {
+    output.json()["data"][0].clone()
+}
+
+/// The items' codes, in the order of the ids.
+pub fn codes(output: &Output) -> Vec<Value> {
+    output.json()["data"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|item| item["code"].clone())
+        .collect()
+}
+
+pub fn text(id: Uuid) -> String {
+    id.to_string()
+}
+
+/// An instance that stays alive for as long as a test takes.
+pub fn live_instance() -> Row {
+    Row::live_instance().column("last_heartbeat_at", time("1h"))
+}
+
+/// The table that holds the schedule and the lease of a work row.
+fn state_table(db: &TestDatabase, table: WorkTable) -> &'static str {
+    match table {
+        WorkTable::Inbox if db.era() >= crate::support::era::Era::D => "wh_inbox_state",
+        table => table.name(),
+    }
+}
+
+/// A column of a work row, as text; none for NULL.
+pub async fn state(db: &TestDatabase, table: WorkTable, id: Uuid, column: &str) -> Option<String> {
+    let name = state_table(db, table);
+    let key = table.key();
+    db.scalar(&format!(
+        "SELECT {column}::text FROM {name} WHERE {key} = '{id}'"
+    ))
+    .await
+}

@@ -1,0 +1,455 @@
+//! The manual, which is README.md and `docs/`, against whizbang: every command and every exit code
+//! is in it, every link leads somewhere, and every example is what whizbang prints on a terminal of
+//! 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli manual` writes the examples and the picture
+//! anew.
+
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Command;
+use sqlx::Executor;
+use uuid::Uuid;
+use whizbang::error::ExitStatus;
+use whizbang::testing::Cli;
+
+use crate::demo::Demo;
+use crate::support::command::Whizbang;
+use crate::support::redact::redact;
+
+const COMMANDS: &str = include_str!("../../../docs/commands.md");
+const OUTPUT: &str = include_str!("../../../docs/output.md");
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+fn blesses() -> bool {
+    std::env::var_os("WHIZBANG_BLESS").is_some()
+}
+
+fn pages() -> Vec<(PathBuf, String)> {
+    let folders =
+        ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
+    let docs = folders
+        .into_iter()
+        .flatten()
+        .map(|entry| entry.unwrap().path());
+    let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
+    let all = ["README.md", "CONTRIBUTING.md"]
+        .map(|name| root().join(name))
+        .into_iter()
+        .chain(pages);
+
+    all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap()))
+        .collect()
+}
+
+/// The link anchor of a heading.
+fn anchor(heading: &str) -> String {
+    let kept = |letter: &char| letter.is_alphanumeric() || [' ', '-', '_'].contains(letter);
+    heading
+        .to_lowercase()
+        .chars()
+        .filter(kept)
+        .map(|letter| if letter == ' ' { '-' } else { letter })
+        .collect()
+}
+
+#[test]
+fn every_link_leads_somewhere() {
+    let mut links = 0;
+    for (page, text) in pages() {
+        for link in text
+            .split("](")
+            .skip(1)
+            .filter_map(|rest| rest.split(')').next())
+        {
+            if link.starts_with("http") {
+                continue;
+            }
+
+            links += 1;
+            let (file, heading) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() {
+                page.clone()
+            } else {
+                page.parent().unwrap().join(file)
+            };
+            assert!(target.exists(), "{link} in {}", page.display());
+
+            if !heading.is_empty() {
+                let text = std::fs::read_to_string(&target).unwrap();
+                let headings = text.lines().filter(|line| line.starts_with('#'));
+                let mut anchors = headings.map(|line| anchor(line.trim_start_matches('#').trim()));
+                assert!(
+                    anchors.any(|anchor| anchor == heading),
+                    "{link} in {}",
+                    page.display()
+                );
+            }
+        }
+    }
+
+    assert!(links > 20, "{links}");
+}
+
+/// The names of all commands that do something, in full.
+fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
+    let path = format!("{path} {}", command.get_name())
+        .trim_start()
+        .to_owned();
+
+    if !command.has_subcommands() {
+        found.push(path);
+        return;
+    }
+
+    command
+        .get_subcommands()
+        .for_each(|sub| leaves(sub, &path, found));
+}
+
+#[test]
+fn every_command_is_in_the_manual() {
+    let mut commands = Vec::new();
+    leaves(&Cli::whole(), "", &mut commands);
+    assert!(commands.len() > 30, "{commands:?}");
+
+    let missing: Vec<_> = commands
+        .iter()
+        .filter(|command| !COMMANDS.contains(&format!("`{command}")))
+        .collect();
+    assert!(missing.is_empty(), "{missing:?}");
+}
+
+#[test]
+fn every_exit_code_is_in_the_manual() {
+    for (status, _) in ExitStatus::ALL {
+        assert!(
+            OUTPUT.contains(&format!("\n| {} | ", status as u8)),
+            "{status:?}"
+        );
+    }
+}
+
+/// Maps the ids on a page to their counterparts in this demo.
+struct Ids {
+    /// Incident ids, matched by suffix because only the prefix depends on the time.
+    of_the_incident: HashMap<String, String>,
+    /// Ids created by commands, matched in the order printed.
+    made: HashMap<String, String>,
+}
+
+impl Ids {
+    async fn of(demo: &Demo) -> Self {
+        let ids: Vec<Uuid> = sqlx::query_scalar(
+            "SELECT unnest(ARRAY[message_id, stream_id]) FROM wh_outbox UNION SELECT message_id
+               FROM wh_inbox
+             UNION SELECT unnest(ARRAY[dead_letter_id, source_id]) FROM wh_dead_letters UNION
+               SELECT checkout_id FROM checkouts
+             UNION SELECT event_id FROM wh_event_store UNION SELECT instance_id
+               FROM wh_service_instances
+             UNION SELECT operation_id FROM whizbang_operator.operations",
+        )
+        .fetch_all(&mut demo.connect().await)
+        .await
+        .unwrap();
+
+        let of_the_incident = ids
+            .iter()
+            .map(|id| (end(&id.to_string()), id.to_string()))
+            .collect();
+
+        Self {
+            of_the_incident,
+            made: HashMap::new(),
+        }
+    }
+
+    fn here(&self, text: &str) -> String {
+        ids(text).iter().fold(text.to_owned(), |text, id| {
+            let here = self
+                .made
+                .get(*id)
+                .or_else(|| self.of_the_incident.get(&end(id)));
+            here.map_or(text.clone(), |here| text.replace(id, here))
+        })
+    }
+
+    fn learn(&mut self, shown: &str, printed: &str) {
+        let made = |text| {
+            ids(text)
+                .into_iter()
+                .filter(|id| !self.of_the_incident.contains_key(&end(id)))
+                .map(str::to_owned)
+        };
+        let pairs: Vec<_> = made(shown).zip(made(printed)).collect();
+        self.made.extend(pairs);
+    }
+}
+
+fn end(id: &str) -> String {
+    id[13..].to_owned()
+}
+
+/// Each id once, in order.
+fn ids(text: &str) -> Vec<&str> {
+    let mut found = Vec::new();
+    for word in text.split(|letter: char| !letter.is_ascii_hexdigit() && letter != '-') {
+        if word.len() == 36 && Uuid::parse_str(word).is_ok() && !found.contains(&word) {
+            found.push(word);
+        }
+    }
+    found
+}
+
+/// The words of a command line, of which some are in single quotes.
+fn words(command: &str) -> Vec<String> {
+    let mut words = vec![String::new()];
+    for (number, part) in command.split('\'').enumerate() {
+        if number % 2 == 1 {
+            words.last_mut().unwrap().push_str(part);
+            continue;
+        }
+        let mut pieces = part.split(' ');
+        words.last_mut().unwrap().push_str(pieces.next().unwrap());
+        words.extend(pieces.map(str::to_owned));
+    }
+    words
+}
+
+/// What a command prints on a terminal. While a canary waits, a service handles what was replayed.
+async fn printed(demo: &Demo, command: &str) -> String {
+    let environment = [
+        ("WHIZBANG_PROFILE", "demo"),
+        ("WHIZBANG_ACTOR", "maria@oncall-2"),
+        ("NO_COLOR", "1"),
+    ];
+    let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path());
+    let program = environment
+        .into_iter()
+        .fold(program, |program, (name, value)| program.env(name, value));
+    let words = words(command);
+    assert_eq!(words[0], "whizbang", "{command}");
+
+    let terminal = program.args(&words[1..]).spawn_on_terminal();
+    let output = tokio::task::spawn_blocking(|| terminal.finish());
+    if command.contains("--canary") {
+        let mut service = demo.connect().await;
+        loop {
+            let ended = output.is_finished();
+            let handle = "SELECT complete_outbox_published(ARRAY(
+                          SELECT message_id FROM wh_outbox
+                            WHERE recovered_from_dead_letter_id IS NOT NULL))";
+            service.execute(handle).await.unwrap();
+
+            if ended {
+                break;
+            }
+
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    // Progress appears only on slow runs, and is then erased.
+    let lines = output.await.unwrap().stdout;
+    lines
+        .split_inclusive('\n')
+        .filter_map(|line| line.rsplit("\u{1b}[2K").next())
+        .collect()
+}
+
+/// The text without what differs from run to run: ids, spans of time, positions in a list, and the
+/// width of columns.
+fn lasting(text: &str) -> String {
+    let text = redact(text);
+    let mut lasting: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let mut rest = word;
+        let mut kept = String::new();
+        while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
+            let digits = rest[start..].bytes().take_while(u8::is_ascii_digit).count();
+            let before = &rest[..start];
+            let number = &rest[start..start + digits];
+            let after = &rest[start + digits..];
+            let alone = !before.ends_with(|letter: char| letter.is_alphanumeric() || letter == '.');
+            let unit = after.starts_with(['s', 'm', 'h', 'd'])
+                && !after[1..].starts_with(char::is_alphanumeric);
+            kept.push_str(before);
+
+            if alone && unit {
+                kept.push_str("[span]");
+                rest = &after[1..];
+            } else {
+                kept.push_str(if digits > 12 { "[position]" } else { number });
+                rest = after;
+            }
+        }
+
+        kept.push_str(rest);
+
+        // What was 59 seconds ago is a minute ago or now in another run.
+        match kept.as_str() {
+            "ago" => {}
+            "now" => lasting.push("[span]".to_owned()),
+            _ => lasting.push(kept),
+        }
+    }
+
+    // "1h 58m;" is one span, and what follows it stays.
+    lasting.dedup_by(|next, before| {
+        let one = next.starts_with("[span]") && before == "[span]";
+        if one {
+            std::mem::swap(next, before);
+        }
+        one
+    });
+
+    lasting.join(" ")
+}
+
+#[test]
+fn normalizing_removes_only_ids_and_times() {
+    assert_eq!(
+        lasting("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
+        "30 rows, the oldest for [span]; 'x'=[span];5"
+    );
+    assert_eq!(lasting("2m 3s ago  7"), lasting("now 7"));
+    assert_ne!(lasting("2 rows"), lasting("3 rows"));
+}
+
+/// Runs the examples of a page one after the other, on an incident of their own.
+async fn examples_are_what_the_program_prints(name: &str) {
+    let path = root().join("docs").join(name);
+    let text = std::fs::read_to_string(&path).unwrap();
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+
+    let mut known = Ids::of(&demo).await;
+    let mut page = String::new();
+    let mut different = Vec::new();
+    let mut lines = text.lines().peekable();
+    while let Some(line) = lines.next() {
+        page.extend([line, "\n"]);
+        if line != "```console" {
+            continue;
+        }
+
+        while let Some(command) = lines.next_if(|line| line.starts_with("$ ")) {
+            let mut shown = String::new();
+            while let Some(line) = lines.next_if(|line| !line.starts_with("$ ") && *line != "```") {
+                shown.extend([line, "\n"]);
+            }
+
+            let command = known.here(&command[2..]);
+            let printed = printed(&demo, &command).await;
+            known.learn(&shown, &printed);
+
+            if lasting(&shown) != lasting(&printed) {
+                different.push(format!(
+                    "$ {command}\n{printed}--- but the page has\n{shown}"
+                ));
+            }
+
+            page.extend(["$ ", &command, "\n", &printed]);
+        }
+    }
+
+    if blesses() {
+        std::fs::write(path, page).unwrap();
+    } else {
+        let remedy = "run `WHIZBANG_BLESS=1 cargo test --test cli manual`";
+        assert!(different.is_empty(), "{remedy}\n{}", different.join("\n"));
+    }
+}
+
+/// The pages that have examples, each with its test.
+macro_rules! examples {
+    ($($test:ident $page:literal)+) => {
+        const WITH_EXAMPLES: &[&str] = &[$($page),+];
+        $(
+            #[tokio::test]
+            async fn $test() {
+                examples_are_what_the_program_prints($page).await;
+            }
+        )+
+    };
+}
+
+examples! {
+    the_examples_of_an_incident_are_true "incident.md"
+    the_examples_of_many_at_once_are_true "many.md"
+    the_examples_of_monitoring_are_true "monitoring.md"
+    the_examples_of_safety_are_true "safety.md"
+    the_examples_of_sagas_are_true "sagas.md"
+}
+
+#[test]
+fn every_page_with_examples_is_tested() {
+    for (path, text) in pages() {
+        let tested = WITH_EXAMPLES.iter().any(|name| path.ends_with(name));
+        assert_eq!(
+            text.contains("\n```console\n"),
+            tested,
+            "{}",
+            path.display()
+        );
+    }
+}
+
+/// The words in the picture, without those that depend on the clock: numbers, ids and "just now".
+fn text_of(svg: &str) -> Vec<String> {
+    let parts = svg
+        .split('<')
+        .skip(1)
+        .filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
+    let text: String = parts
+        .filter_map(|part| part.split_once('>'))
+        .map(|(_, text)| text)
+        .collect();
+    let is_word = |word: &&str| {
+        word.len() > 3 && *word != "just" && word.chars().all(|letter| letter.is_ascii_alphabetic())
+    };
+    let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
+
+    words.into_iter().map(str::to_owned).collect()
+}
+
+#[test]
+fn the_picture_shows_what_the_program_prints() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let program = Whizbang::without_database()
+        .env("WHIZBANG_DEMO_DIR", demo.0.path())
+        .env("WHIZBANG_PROFILE", "demo");
+    let mut terminal = program
+        .args(["watch", "--every", "1h"])
+        .spawn_on_terminal_of(30, 100);
+    terminal.wait_for("all lists", |screen| {
+        screen.contains("PayOutSellers") && !screen.contains("loading")
+    });
+    terminal.send("jjjj");
+    terminal.wait_for("the remedies of the first stuck stream", |screen| {
+        screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
+    });
+
+    let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
+    let picture = root().join("docs/triage.svg");
+    if blesses() {
+        std::fs::write(picture, svg).unwrap();
+    } else {
+        let known = std::fs::read_to_string(picture).unwrap();
+        assert_eq!(
+            text_of(&known),
+            text_of(&svg),
+            "run `WHIZBANG_BLESS=1 cargo test --test cli manual`"
+        );
+    }
+}
+
+#[test]
+fn the_runbook_of_the_manual_is_the_one_that_is_tested() {
+    let page = std::fs::read_to_string(root().join("docs/runbooks.md")).unwrap();
+    assert!(page.contains(include_str!("../../../src/commands/runbook/example.toml")));
+}

@@ -1,0 +1,4 @@
+//! Checks that the manual and the generated files match the program.
+
+pub mod generated;
+mod manual;

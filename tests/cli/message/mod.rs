@@ -1,0 +1,4 @@
+//! `whizbang message`.
+
+mod journey;
+mod show;

@@ -1,0 +1,289 @@
+//! Interference with a chunk in flight: a cancel, Ctrl-C, or another part of the same stream.
+
+use nix::sys::signal::Signal;
+
+use super::{fill, plan, program, program_show, record_is_whole, resume, state, totals};
+use crate::cross_cutting::failures::{hold, until, until_it_waits};
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    a_cancel_waits_for_the_chunk_in_flight_and_for_no_other,
+    ctrl_c_says_how_to_go_on,
+    ctrl_c_stops_both_connections_on_the_server,
+    ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk,
+    a_briefly_locked_item_delays_its_stream,
+    a_stream_is_never_in_two_transactions_at_once,
+    a_large_replay_takes_two_connections_and_a_paced_one_takes_one,
+    an_operator_is_not_held_up_by_a_large_operation,
+);
+
+/// Stops every replay in the middle of its chunk.
+const STREAMS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
+                       FROM generate_series(0, 63) AS lane";
+
+/// A large replay is split over two connections.
+const TWO_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
+
+async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
+    fill(&db, 200).await;
+    let operation = plan(&db);
+    let holder = hold(&db, STREAMS).await;
+    let applying = resume(&db, &operation)
+        .args(["--lock-timeout", "60s"])
+        .spawn();
+    until(&db, TWO_WAIT).await;
+
+    let cancel = program(
+        &db,
+        &["operation", "cancel", &operation, "--lock-timeout", "60s"],
+    )
+    .spawn();
+    until(&db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 3").await;
+    drop(holder);
+
+    let cancelled = cancel.wait().expect_status(0);
+    let [matched, done, skipped, failed, pending] = totals(&cancelled);
+    assert!(
+        (11..=20).contains(&done),
+        "{done}: a chunk of each connection, the second without what its first stream is split in"
+    );
+    assert_eq!((matched, skipped, failed, pending), (200, 200 - done, 0, 0));
+    assert!(
+        cancelled
+            .stderr
+            .contains(&format!("whizbang undo {operation}")),
+        "{}",
+        cancelled.stderr
+    );
+    assert_eq!(
+        totals(&applying.wait().expect_status(3)),
+        [matched, done, skipped, failed, pending]
+    );
+
+    let done = i64::try_from(done).unwrap();
+    assert_eq!(state(&db).await, (done, done));
+
+    record_is_whole(&db, 200).await;
+}
+
+async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    fill(&db, 30).await;
+    let operation = plan(&db);
+    let holder = hold(&db, STREAMS).await;
+    let applying = resume(&db, &operation)
+        .args(["--lock-timeout", "60s"])
+        .spawn();
+    until_it_waits(&db).await;
+    applying.signal(Signal::SIGINT);
+
+    let stopped = applying.wait().expect_status(130);
+    assert!(
+        stopped
+            .stderr
+            .contains(&format!("whizbang operation resume {operation}")),
+        "{}",
+        stopped.stderr
+    );
+    screens.add_text("stderr", &stopped.stderr);
+
+    drop(holder);
+    until(&db, "count(xact_start) = 0").await;
+    assert_eq!(state(&db).await, (0, 0));
+    assert_eq!(
+        totals(&resume(&db, &operation).run().expect_status(0)),
+        [30, 30, 0, 0, 0]
+    );
+
+    record_is_whole(&db, 30).await;
+}
+
+async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
+    fill(&db, 200).await;
+    let operation = plan(&db);
+    let _holder = hold(&db, STREAMS).await;
+    let applying = resume(&db, &operation)
+        .args(["--lock-timeout", "1h"])
+        .spawn();
+    until(&db, TWO_WAIT).await;
+    applying.signal(Signal::SIGINT);
+    applying.wait().expect_status(130);
+
+    until(&db, "count(xact_start) = 0").await;
+}
+
+async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDatabase) {
+    fill(&db, 200).await;
+    db.execute(
+        "CREATE FUNCTION wait_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$
+         BEGIN PERFORM pg_advisory_xact_lock_shared(4711); RETURN NULL; END $$;
+         CREATE CONSTRAINT TRIGGER wait_at_commit AFTER INSERT
+           ON wh_outbox DEFERRABLE INITIALLY DEFERRED
+         FOR EACH ROW EXECUTE FUNCTION wait_at_commit()",
+    )
+    .await;
+
+    let operation = plan(&db);
+    let holder = hold(&db, "SELECT pg_advisory_xact_lock(4711)").await;
+    let applying = resume(&db, &operation)
+        .args(["--lock-timeout", "60s", "--rate", "1000"])
+        .spawn();
+    until_it_waits(&db).await;
+    applying.signal(Signal::SIGINT);
+    tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+    drop(holder);
+
+    let stopped = applying.wait().expect_status(130);
+    assert!(
+        stopped
+            .stderr
+            .contains(&format!("whizbang operation resume {operation}")),
+        "{}",
+        stopped.stderr
+    );
+    assert_eq!(state(&db).await, (10, 10));
+    assert_eq!(totals(&program_show(&db, &operation)), [200, 10, 0, 0, 190]);
+}
+
+async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
+    fill(&db, 60).await;
+    let operation = plan(&db);
+
+    // The first of three of a stream.
+    let holder = hold(
+        &db,
+        "SELECT FROM wh_dead_letters WHERE dead_letter_id =
+         (SELECT id FROM whizbang_operator.members WHERE ordinal = 0) FOR UPDATE",
+    )
+    .await;
+
+    let applying = resume(&db, &operation).spawn();
+    while state(&db).await.0 < 57 {
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+
+    tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+    assert_eq!(state(&db).await, (57, 57));
+
+    drop(holder);
+    assert_eq!(totals(&applying.wait().expect_status(0)), [60, 60, 0, 0, 0]);
+
+    record_is_whole(&db, 60).await;
+}
+
+async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    fill(&db, 20).await;
+    db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()")
+        .await;
+
+    db.execute(
+        "UPDATE wh_dead_letters SET stream_id = (SELECT min(stream_id::text)::uuid
+           FROM wh_dead_letters)
+         WHERE source_id IN (SELECT source_id FROM wh_dead_letters ORDER BY stream_id LIMIT 15)",
+    )
+    .await;
+
+    let operation = plan(&db);
+    // Another applier has the first five of the fifteen of one stream.
+    let holder = hold(
+        &db,
+        "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE",
+    )
+    .await;
+    let left = resume(&db, &operation).run().expect_status(6);
+
+    // The counts in the warnings depend on random ids.
+    screens.add_text(
+        "error",
+        &left.stderr[left.stderr.find("error: ").unwrap()..],
+    );
+    assert_eq!(state(&db).await, (5, 5), "those of other streams");
+    assert_eq!(totals(&program_show(&db, &operation)), [20, 5, 0, 0, 15]);
+
+    drop(holder);
+    assert_eq!(
+        totals(&resume(&db, &operation).run().expect_status(0)),
+        [20, 20, 0, 0, 0]
+    );
+
+    record_is_whole(&db, 20).await;
+}
+
+async fn a_large_replay_takes_two_connections_and_a_paced_one_takes_one(db: TestDatabase) {
+    fill(&db, 200).await;
+    let operation = plan(&db);
+    for (pace, connections) in [(&["--rate", "50"][..], 1), (&[], 2)] {
+        let holder = hold(&db, STREAMS).await;
+        let applying = resume(&db, &operation)
+            .args(["--lock-timeout", "60s"])
+            .args(pace)
+            .spawn();
+        until(
+            &db,
+            &format!("count(*) FILTER (WHERE wait_event_type = 'Lock') = {connections}"),
+        )
+        .await;
+
+        // Nobody else comes.
+        tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+        until(&db, &format!("count(*) = {connections}")).await;
+        if connections == 1 {
+            applying.signal(Signal::SIGINT);
+            applying.wait().expect_status(130);
+            drop(holder);
+            until(&db, "count(xact_start) = 0").await;
+        } else {
+            drop(holder);
+            assert_eq!(
+                totals(&applying.wait().expect_status(0)),
+                [200, 200, 0, 0, 0]
+            );
+        }
+    }
+
+    let out_of_order: i64 = db
+        .scalar(
+            "SELECT count(*) FROM (
+                 SELECT message_id < lag(message_id) OVER (PARTITION BY stream_id
+                   ORDER BY created_at, message_id) AS before
+                 FROM wh_outbox WHERE message_type = 'Bulk.Placed'
+             ) AS message WHERE before",
+        )
+        .await;
+    assert_eq!(out_of_order, 0);
+
+    record_is_whole(&db, 200).await;
+}
+
+async fn an_operator_is_not_held_up_by_a_large_operation(db: TestDatabase) {
+    fill(&db, 30).await;
+    let operation = plan(&db);
+    let held: uuid::Uuid = db
+        .scalar(
+            "SELECT dead_letter_id FROM wh_dead_letters ORDER BY stream_id DESC, source_id DESC \
+             LIMIT 1",
+        )
+        .await;
+
+    let holder = hold(&db, STREAMS).await;
+    let applying = resume(&db, &operation)
+        .args(["--lock-timeout", "60s"])
+        .spawn();
+    until_it_waits(&db).await;
+    program(&db, &["dlq", "hold", &held.to_string(), "--yes"])
+        .run()
+        .expect_status(0);
+    drop(holder);
+
+    let [matched, done, skipped, failed, pending] = totals(&applying.wait());
+    assert_eq!((matched, done + skipped, failed, pending), (30, 30, 0, 0));
+
+    Whizbang::new(&db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}

@@ -1,0 +1,449 @@
+//! `park` and `unpark`.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::cross_cutting::work_rows::{change, codes, item, state, text};
+use crate::on_every_era_and_e;
+use crate::support::command::Whizbang;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::support::worker::{Step, Worker};
+
+on_every_era_and_e!(
+    a_person_is_warned_and_asked_before_a_stream_freezes,
+    a_yes_does_not_cover_what_was_shown_as_refused,
+    a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
+    a_parked_projection_row_blocks_its_perspective_alone,
+    a_stream_goes_on_past_a_parked_inbox_row,
+    an_inbox_row_is_not_parked_past_its_deletion,
+    a_timed_park_is_not_permanent,
+    a_time_that_has_passed_is_a_usage_error,
+    a_parked_row_is_not_parked_again,
+    unpark_goes_back_to_the_schedule_from_before,
+    a_row_that_others_parked_is_claimable_now,
+    retry_and_unpark_say_who_parked_the_row,
+    a_row_that_changed_since_our_park_does_not_count_as_parked,
+    a_park_that_was_ended_is_credited_to_nobody,
+    unpark_refuses_a_row_at_the_cap,
+);
+
+async fn a_parked_outbox_row_blocks_its_followers_until_it_is_unparked(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
+    let follower = db.insert(Row::outbox().stream(stream).at("-1m")).await;
+    let output = change(&db, 0, &["park", &text(head)]);
+    screens.add_text("warnings", &item(&output)["warnings"]);
+    assert_eq!(
+        state(&db, WorkTable::Outbox, head, "scheduled_for")
+            .await
+            .as_deref(),
+        Some("infinity")
+    );
+    assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
+
+    let output = change(&db, 0, &["unpark", &text(head)]);
+    screens.add_text("message", &item(&output)["message"]);
+
+    // One row of a stream at a time in era D, all of them before.
+    let ran = worker.round(WorkTable::Outbox, |_| Step::Done).await;
+    assert_eq!(ran[0], head);
+
+    let rest = worker.round(WorkTable::Outbox, |_| Step::Done).await;
+    assert!(ran.contains(&follower) || rest.contains(&follower));
+}
+
+async fn a_parked_projection_row_blocks_its_perspective_alone(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::perspective_event().stream(stream)).await;
+    db.insert(Row::perspective_event().stream(stream)).await;
+
+    let other = db
+        .insert(Row::perspective_event().stream(stream).perspective("Other"))
+        .await;
+    let output = change(&db, 0, &["park", &text(head)]);
+    screens.add_text("warnings", &item(&output)["warnings"]);
+    assert_eq!(worker.claim(WorkTable::Perspective).await, [other]);
+}
+
+async fn a_stream_goes_on_past_a_parked_inbox_row(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let mut worker = Worker::start(&db).await;
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::inbox().stream(stream).at("-2m")).await;
+    let next = db.insert(Row::inbox().stream(stream).at("-1m")).await;
+    let until = ["park", &text(head), "--until", "+1d"].map(str::to_owned);
+    let output = change(&db, 0, &until.each_ref().map(String::as_str));
+    screens.add_text("warnings", &item(&output)["warnings"]);
+    assert_eq!(worker.claim(WorkTable::Inbox).await, [next]);
+}
+
+async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
+    let id = db.insert(Row::inbox().at("-2d")).await;
+    let before = db.checksum_wh_tables().await;
+    for args in [
+        &["park", &text(id)][..],
+        &["park", &text(id), "--until", "+5d"],
+    ] {
+        let output = change(&db, 6, args);
+        assert_eq!(codes(&output), [json!("deletion")]);
+
+        let message = item(&output)["message"].as_str().unwrap().to_owned();
+        assert!(
+            message.contains(&format!("whizbang promote {id}")),
+            "{message}"
+        );
+        assert!(message.contains("--accept-deletion"), "{message}");
+    }
+
+    assert_eq!(before, db.checksum_wh_tables().await);
+
+    // Four days until then, less the day that an instance is given to claim it.
+    change(&db, 0, &["park", &text(id), "--until", "+3d"]);
+    change(&db, 0, &["park", &text(id), "--accept-deletion"]);
+
+    let id = db.insert(Row::inbox().at("-2d")).await;
+    db.execute(
+        "UPDATE wh_settings SET setting_value = '30' \
+         WHERE setting_key = 'stuck_inbox_retention_days'",
+    )
+    .await;
+    change(&db, 0, &["park", &text(id), "--until", "+26d"]);
+    change(&db, 6, &["park", &text(id), "--until", "+28d"]);
+
+    // The deletion time is never guessed. Rows that are never deleted do not need it.
+    db.execute(
+        "UPDATE wh_settings SET setting_value = 'a month' \
+         WHERE setting_key = 'stuck_inbox_retention_days'",
+    )
+    .await;
+
+    let output = change(&db, 78, &["park", &text(id), "--until", "+2d"]);
+    assert!(
+        output.stderr.contains("stuck_inbox_retention_days"),
+        "{}",
+        output.stderr
+    );
+
+    change(
+        &db,
+        0,
+        &[
+            "park",
+            &text(db.insert(Row::outbox()).await),
+            "--until",
+            "+2d",
+        ],
+    );
+}
+
+async fn a_timed_park_is_not_permanent(db: TestDatabase) {
+    for table in WorkTable::ALL {
+        let id = db.insert(table.row()).await;
+        change(&db, 0, &["park", &text(id), "--until", "+2h"]);
+        let soon: bool = state(
+            &db,
+            table,
+            id,
+            "(scheduled_for BETWEEN now() + interval '110m' AND now() + interval '2h')",
+        )
+        .await
+        .is_some_and(|answer| answer == "true");
+        assert!(soon, "{table:?}");
+
+        let recorded: bool = db
+            .scalar(
+                "SELECT (parameters ->> 'until')::timestamptz BETWEEN now() + interval '110m'
+                   AND now() + interval '2h'
+                 FROM whizbang_operator.operations ORDER BY operation_id DESC LIMIT 1",
+            )
+            .await;
+        assert!(recorded, "{table:?}");
+
+        change(&db, 0, &["unpark", &text(id)]);
+        assert_eq!(
+            state(&db, table, id, "scheduled_for").await,
+            None,
+            "{table:?}"
+        );
+    }
+}
+
+async fn a_time_that_has_passed_is_a_usage_error(db: TestDatabase) {
+    let id = text(db.insert(Row::outbox()).await);
+    for args in [
+        ["park", &id, "--until", "2h ago"],
+        ["park", &id, "--until", "soon"],
+        ["retry", &id, "--at", "now"],
+    ] {
+        change(&db, 2, &args);
+    }
+
+    assert_eq!(
+        db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations")
+            .await,
+        0
+    );
+}
+
+async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
+    let id = db.insert(Row::outbox().parked()).await;
+    assert_eq!(
+        codes(&change(&db, 6, &["park", &text(id)])),
+        [json!("parked")]
+    );
+}
+
+async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let mut worker = Worker::start(&db).await;
+    for table in WorkTable::ALL {
+        let id = db
+            .insert(table.row().failed("boom").scheduled_in("3m"))
+            .await;
+        let before = state(&db, table, id, "scheduled_for").await;
+        change(
+            &db,
+            0,
+            &["park", &text(id), "--accept-deletion", "--actor", "ada"],
+        );
+
+        let output = change(&db, 0, &["unpark", &text(id)]);
+        assert_eq!(
+            state(&db, table, id, "scheduled_for").await,
+            before,
+            "{table:?}"
+        );
+        screens.add_text("message", &item(&output)["message"]);
+        assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
+    }
+}
+
+async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    for table in WorkTable::ALL {
+        let id = db.insert(table.row().parked()).await;
+        assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
+
+        change(&db, 0, &["unpark", &text(id)]);
+        assert!(
+            state(&db, table, id, "scheduled_for").await.is_some(),
+            "{table:?}"
+        );
+        assert_eq!(worker.claim(table).await, [id]);
+    }
+}
+
+async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
+    let told = "ada ";
+    for verb in ["retry", "unpark"] {
+        for by_id in [true, false] {
+            let id = text(db.insert(Row::outbox().message_type("Parked.Placed")).await);
+            change(&db, 0, &["park", &id, "--actor", "ada"]);
+            let words = if by_id {
+                vec![verb, &id]
+            } else {
+                vec![verb, "--type", "Parked.*"]
+            };
+
+            for more in [&["--dry-run"][..], &[]] {
+                let output = change(&db, 0, &[&words[..], more].concat());
+                assert!(
+                    output.stdout.contains(told),
+                    "{words:?} {more:?}: {}",
+                    output.stdout
+                );
+            }
+
+            db.execute("DELETE FROM wh_outbox").await;
+        }
+    }
+}
+
+async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
+    let id = db.insert(Row::outbox()).await;
+    assert_eq!(
+        codes(&change(&db, 6, &["unpark", &text(id)])),
+        [json!("not-parked")]
+    );
+
+    change(&db, 0, &["park", &text(id), "--until", "+2h"]);
+
+    // A worker that had it reports a failure, which writes a schedule of its own.
+    db.execute("UPDATE wh_outbox SET scheduled_for = now() + interval '5m'")
+        .await;
+    assert_eq!(
+        codes(&change(&db, 6, &["unpark", &text(id)])),
+        [json!("not-parked")]
+    );
+}
+
+async fn a_park_that_was_ended_is_credited_to_nobody(db: TestDatabase) {
+    let credited = |id: Uuid| {
+        let lanes = Whizbang::new(&db)
+            .args(["stream", "blocked", &text(id), "-o", "json"])
+            .run()
+            .json();
+        let lane = lanes["data"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|lane| lane["message_id"] == json!(id))
+            .cloned();
+
+        let dry = change(
+            &db,
+            0,
+            &["unpark", &text(id), "--reset-attempts", "--dry-run"],
+        );
+        let told = item(&dry)["message"].as_str().unwrap().contains("ada ");
+
+        (
+            lane.is_some_and(|lane| lane["operation_id"].is_string()),
+            told,
+        )
+    };
+
+    let endings: [&[&[&str]]; 5] = [
+        &[],
+        &[&["unpark"]],
+        &[&["retry"]],
+        &[
+            &["promote", "--generation", "g"],
+            &["replay", "--allow-out-of-order"],
+        ],
+        // Claimed since: somebody let it go.
+        &[&["worker"]],
+    ];
+
+    for table in [WorkTable::Outbox, WorkTable::Perspective] {
+        for ending in endings {
+            let stream = Uuid::now_v7();
+            let event = Uuid::now_v7();
+            db.insert(Row::stored_event(stream, 1).id(event)).await;
+
+            let row = table.row().stream(stream).event(event).scheduled_in("1h");
+            let id = db.insert(row).await;
+            change(&db, 0, &["park", &text(id), "--actor", "ada"]);
+
+            for verb in ending {
+                if *verb == ["worker"] {
+                    let name = table.name();
+                    let key = table.key();
+                    db.execute(&format!(
+                        "UPDATE {name} SET attempts = attempts + 1 WHERE {key} = '{id}'"
+                    ))
+                    .await;
+                } else {
+                    change(&db, 0, &[verb, &[text(id).as_str()][..]].concat());
+                }
+            }
+
+            // Then somebody else parks it, by other means.
+            let name = table.name();
+            let key = table.key();
+            db.execute(&format!(
+                "UPDATE {name} SET scheduled_for = 'infinity' WHERE {key} = '{id}'"
+            ))
+            .await;
+            let ours = ending.is_empty();
+            assert_eq!(credited(id), (ours, ours), "{table:?} {ending:?}");
+        }
+    }
+}
+
+async fn unpark_refuses_a_row_at_the_cap(db: TestDatabase) {
+    for table in WorkTable::ALL {
+        let id = db
+            .insert(table.row().attempts(12).failures(12).parked())
+            .await;
+        assert_eq!(
+            codes(&change(&db, 6, &["unpark", &text(id)])),
+            [json!("at-cap")],
+            "{table:?}"
+        );
+
+        change(&db, 0, &["unpark", &text(id), "--reset-attempts"]);
+        assert_eq!(
+            state(&db, table, id, "attempts").await.as_deref(),
+            Some("0"),
+            "{table:?}"
+        );
+
+        let id = db
+            .insert(table.row().attempts(12).failures(12).parked())
+            .await;
+        change(&db, 0, &["unpark", &text(id), "--keep-attempts"]);
+        assert_eq!(
+            state(&db, table, id, "attempts").await.as_deref(),
+            Some("12"),
+            "{table:?}"
+        );
+    }
+}
+
+async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let head = db.insert(Row::outbox().stream(stream).at("-2m")).await;
+    db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
+    for (answer, status, schedule) in [("n", 5, None), ("y", 3, Some("infinity"))] {
+        let program = Whizbang::new(&db).args(["park", &text(head), "no-id", "--reason", "test"]);
+        let mut terminal = program.spawn_on_terminal();
+        terminal.expect("no-id: not a valid id");
+        terminal.expect("blocks its stream: 1 row waits behind it");
+        terminal.expect("park 1 of 2?");
+        terminal.send(answer);
+        terminal.finish().expect_status(status);
+        assert_eq!(
+            state(&db, WorkTable::Outbox, head, "scheduled_for")
+                .await
+                .as_deref(),
+            schedule
+        );
+    }
+}
+
+async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    for kind in ["By.Ids", "By.Filter"] {
+        let free = db.insert(Row::outbox().message_type(kind)).await;
+        let held = db
+            .insert(Row::outbox().message_type(kind).leased_by(instance, "1h"))
+            .await;
+        let which = if kind == "By.Ids" {
+            [text(free), text(held)]
+        } else {
+            ["--type".into(), kind.into()]
+        };
+        let mut terminal = Whizbang::new(&db)
+            .args(["park", "--reason", "test"])
+            .args(which)
+            .spawn_on_terminal();
+        terminal.expect("park 1 of 2?");
+        db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL")
+            .await;
+        terminal.send("y");
+
+        let done = terminal.finish().expect_status(3);
+        assert!(
+            done.stdout
+                .contains("not included in the change you confirmed"),
+            "{}",
+            done.stdout
+        );
+
+        let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
+        assert_eq!(
+            (schedule(free).await.as_deref(), schedule(held).await),
+            (Some("infinity"), None),
+            "{kind}"
+        );
+    }
+}

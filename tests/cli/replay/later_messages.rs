@@ -1,0 +1,244 @@
+//! Whether later messages ran already.
+
+use uuid::Uuid;
+
+use super::placement::ids;
+use super::{OUT_OF_ORDER, command, done, refused};
+use crate::on_every_era_and_e;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era_and_e!(
+    a_later_version_that_no_longer_waits_ran,
+    later_versions_that_wait_or_are_dead_did_not_run,
+    a_later_row_that_is_leased_runs_now,
+    a_later_row_of_a_vanished_instance_may_have_run,
+    a_stream_that_carries_more_than_events_leaves_it_unknown,
+    without_evidence_it_is_unknown_and_a_person_is_asked,
+    a_cursor_past_the_event_rewinds,
+    a_cursor_before_the_event_needs_no_flag,
+);
+on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
+
+/// A dead outbox event of `stream` with version 1; gives its dead letter.
+async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
+    db.insert(Row::stored_event(stream, 1).id(id)).await;
+    db.insert(DeadLetter::outbox().source(id).stream(stream))
+        .await
+}
+
+async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    let letter = dead_event(&db, first, stream).await;
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+
+    let item = refused(&db, letter, &[], "out-of-order");
+    screens.add_text("message", &item["message"]);
+    assert_eq!(
+        done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"],
+        "yes"
+    );
+}
+
+async fn later_versions_that_wait_or_are_dead_did_not_run(db: TestDatabase) {
+    let [first, second, third] = ids();
+    let stream = Uuid::now_v7();
+    let letter = dead_event(&db, first, stream).await;
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+    db.insert(Row::outbox().id(second).stream(stream)).await;
+    db.insert(Row::stored_event(stream, 3).id(third)).await;
+    db.insert(DeadLetter::outbox().source(third).stream(stream))
+        .await;
+    assert_eq!(
+        done(&db, letter, &["--allow-lossy"])["after"]["later_ran"],
+        "no"
+    );
+}
+
+async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    let letter = dead_event(&db, first, stream).await;
+    let instance = db.insert(Row::live_instance()).await;
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .leased_by(instance, "5m"),
+    )
+    .await;
+
+    refused(&db, letter, &["--allow-lossy"], "out-of-order");
+}
+
+async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    let letter = dead_event(&db, first, stream).await;
+    let instance = db.insert(Row::gone_instance()).await;
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .leased_by(instance, "5m"),
+    )
+    .await;
+
+    let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
+    screens.add_text("message", &item["message"]);
+
+    // The cursor of a projection tells all the same.
+    let [first, second, before] = ids();
+    let stream = Uuid::now_v7();
+    db.insert(Row::stored_event(stream, 1).id(first)).await;
+    db.insert(Row::cursor(stream, None)).await;
+
+    let later = Row::perspective_event()
+        .stream(stream)
+        .event(second.max(before));
+    db.insert(later.leased_by(instance, "5m")).await;
+
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(first))
+        .await;
+    assert_eq!(done(&db, letter, &[])["after"]["later_ran"], "no");
+}
+
+async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    let letter = dead_event(&db, first, stream).await;
+
+    // A recovered row is not flagged as an event, but the event store has it.
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+    db.insert(
+        Row::outbox()
+            .id(second)
+            .stream(stream)
+            .column("is_event", false),
+    )
+    .await;
+
+    let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"])
+        .run()
+        .expect_status(0);
+    assert!(!dry.stderr.contains(OUT_OF_ORDER), "{}", dry.stderr);
+
+    db.insert(Row::outbox().stream(stream).column("is_event", false))
+        .await;
+    let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
+    screens.add_text("message", &item["message"]);
+}
+
+async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
+    let letter = db.insert(DeadLetter::outbox()).await;
+    let item = refused(&db, letter, &[], "order-unknown");
+    assert!(
+        item["message"]
+            .as_str()
+            .unwrap()
+            .contains("--allow-out-of-order"),
+        "{item}"
+    );
+
+    // A dry run lists the flag and exits 0.
+    let dry = command(&db, &[letter], &["--dry-run"])
+        .run()
+        .expect_status(0);
+    assert!(
+        dry.stderr.contains("--allow-out-of-order"),
+        "{}",
+        dry.stderr
+    );
+
+    // On a terminal a yes at the prompt is enough.
+    let words = [
+        "replay",
+        &letter.to_string(),
+        "--reason",
+        "the cause is mended",
+    ]
+    .map(str::to_owned);
+    let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
+    terminal.expect("may have already run");
+    terminal.expect("replay 1 of 1?");
+    terminal.send("y\r");
+
+    let output = terminal.finish();
+    assert_eq!(output.status, 0, "{}", output.stdout);
+
+    // The same holds for a filter.
+    db.insert(DeadLetter::outbox().destination("elsewhere"))
+        .await;
+    let words = [
+        "replay",
+        "--destination",
+        "elsewhere",
+        "--reason",
+        "the cause is mended",
+    ]
+    .map(str::to_owned);
+    let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
+    terminal.expect("1 more if you confirm");
+    terminal.expect("replay 1 of 1?");
+    terminal.send("y\r");
+    let output = terminal.finish();
+    assert_eq!(output.status, 0, "{}", output.stdout);
+}
+
+async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    db.insert(Row::stored_event(stream, 1).id(first)).await;
+    db.insert(Row::cursor(stream, Some(second))).await;
+
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(first))
+        .await;
+    let item = refused(&db, letter, &[], "out-of-order");
+    screens.add_text("warnings", &item["warnings"]);
+
+    done(&db, letter, &[OUT_OF_ORDER]);
+}
+
+async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
+    let [first, second] = ids();
+    let stream = Uuid::now_v7();
+    db.insert(Row::stored_event(stream, 2).id(second)).await;
+    db.insert(Row::cursor(stream, Some(first))).await;
+
+    let letter = db
+        .insert(DeadLetter::perspective().stream(stream).event(second))
+        .await;
+    done(&db, letter, &[]);
+}
+
+async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
+    let mut letters = vec![(DeadLetter::alone(), "no-order")];
+    if db.era() < Era::E {
+        // An import has yet to be stored, so later events could have overtaken it.
+        letters.extend([
+            (DeadLetter::inbox(), "no-order"),
+            (DeadLetter::broker(), "no"),
+        ]);
+    }
+
+    for (letter, later_ran) in letters {
+        let letter = db.insert(letter).await;
+        assert_eq!(done(&db, letter, &[])["after"]["later_ran"], later_ran);
+    }
+}

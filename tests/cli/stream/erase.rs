@@ -1,0 +1,181 @@
+//! `stream erase`: nothing of a purged stream's payloads is left, and the audit log still verifies.
+
+use serde_json::{Value, json};
+use sqlx::Executor;
+use uuid::Uuid;
+
+use crate::cross_cutting::rerun::{change, done, operation, promote, purge_stream};
+use crate::on_eras;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::message::{BrokerImport, Message};
+use crate::support::row::Row;
+
+on_eras!(
+    [era_e_plus EPlus]
+    dead_letters_and_saved_rows_of_purged_streams_are_deleted,
+    a_stream_that_was_not_purged_is_not_erased,
+    an_erasure_can_be_planned,
+);
+
+/// Leaves copies of `secret` in a dead letter, and in operations of one transaction and of several.
+async fn stream_with(db: &TestDatabase, secret: &str) -> Uuid {
+    let stream = Uuid::now_v7();
+    let body = json!({"p": {"name": secret}});
+    promote(
+        db,
+        db.insert(Row::outbox().stream(stream).body(body.clone()))
+            .await,
+    );
+
+    for _ in 0..2 {
+        db.insert(
+            DeadLetter::outbox()
+                .stream(stream)
+                .body(body.clone())
+                .status(4)
+                .at("-200d"),
+        )
+        .await;
+    }
+
+    stream
+}
+
+async fn copies_of(db: &TestDatabase, secret: &str) -> i64 {
+    db.scalar(&format!(
+        "SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d::text LIKE '%{secret}%')
+         + (SELECT count(*) FROM whizbang_operator.items AS i WHERE i::text LIKE '%{secret}%')"
+    ))
+    .await
+}
+
+fn doctor(db: &TestDatabase) -> Value {
+    let report = Whizbang::new(db)
+        .args(["doctor", "-o", "json"])
+        .run()
+        .expect_status(0)
+        .json();
+    let findings = report["data"].as_array().unwrap();
+
+    findings
+        .iter()
+        .find(|finding| finding["check"] == "purged-streams")
+        .unwrap()["status"]
+        .clone()
+}
+
+fn plan(db: &TestDatabase, stream: Uuid) -> String {
+    let words = [
+        "stream",
+        "erase",
+        &stream.to_string(),
+        "--plan-only",
+        "--reason",
+        "r",
+        "-o",
+        "json",
+    ];
+
+    operation(Whizbang::new(db).args(words).run())
+}
+
+fn verify(db: &TestDatabase) {
+    Whizbang::new(db)
+        .args(["audit", "verify"])
+        .run()
+        .expect_status(0);
+}
+
+async fn dead_letters_and_saved_rows_of_purged_streams_are_deleted(db: TestDatabase) {
+    let purged = stream_with(&db, "Lovelace").await;
+    let _ = stream_with(&db, "Babbage").await;
+    change(
+        &db,
+        &["dlq", "purge", "--older-than", "90d", "--chunk", "3"],
+    )
+    .expect_status(0);
+    assert_eq!(doctor(&db), "ok");
+
+    purge_stream(&db, purged).await;
+    assert_eq!(doctor(&db), "warning");
+
+    change(&db, &["stream", "erase", "--all", "--dry-run"]).expect_status(0);
+    assert_eq!(copies_of(&db, "Lovelace").await, 4);
+
+    let erased = done(&db, &["stream", "erase", "--all"]);
+    assert_eq!(erased["after"], json!({"dead_letters": 1, "saved_rows": 3}));
+    assert_eq!(
+        (
+            copies_of(&db, "Lovelace").await,
+            copies_of(&db, "Babbage").await
+        ),
+        (0, 4)
+    );
+    assert_eq!(doctor(&db), "ok");
+
+    verify(&db);
+
+    let again = change(&db, &["stream", "erase", &purged.to_string()]).expect_status(6);
+    assert_eq!(again.json()["data"][0]["code"], "erased");
+}
+
+async fn a_stream_that_was_not_purged_is_not_erased(db: TestDatabase) {
+    let stream = stream_with(&db, "Lovelace").await;
+    let refused = change(&db, &["stream", "erase", &stream.to_string()]).expect_status(6);
+    assert_eq!(refused.json()["data"][0]["code"], "not-purged");
+
+    // The function checks for itself, because an operator can call it directly.
+    let planned = plan(&db, stream);
+    let call = format!("SELECT whizbang_operator.erase_items('{planned}', '{{{stream}}}')");
+    let error = db
+        .connect()
+        .await
+        .execute(sqlx::AssertSqlSafe(call))
+        .await
+        .unwrap_err();
+    assert_eq!(error.as_database_error().unwrap().code().unwrap(), "42501");
+    assert_eq!(copies_of(&db, "Lovelace").await, 4);
+}
+
+async fn an_erasure_can_be_planned(db: TestDatabase) {
+    let stream = stream_with(&db, "Lovelace").await;
+    purge_stream(&db, stream).await;
+    let planned = plan(&db, stream);
+    change(&db, &["operation", "apply", &planned]).expect_status(0);
+    assert_eq!(copies_of(&db, "Lovelace").await, 0);
+    verify(&db);
+    change(&db, &["undo", &planned]).expect_status(6);
+}
+
+#[tokio::test]
+async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let [message] = Message::events();
+    let letter = message
+        .import(
+            &db,
+            BrokerImport {
+                has_session: false,
+                has_envelope_type: false,
+            },
+        )
+        .await;
+    done(&db, &["dlq", "hold", &letter.to_string()]);
+    purge_stream(&db, message.stream).await;
+
+    let refused = change(&db, &["replay", &letter.to_string()]).expect_status(6);
+    assert!(
+        refused
+            .stdout
+            .contains(&format!("stream erase {}", message.stream)),
+        "{}",
+        refused.stdout
+    );
+
+    done(&db, &["stream", "erase", "--all"]);
+
+    assert_eq!(copies_of(&db, "AggregateId").await, 0);
+}
