@@ -51,7 +51,7 @@ fn order(number: &str) -> Value {
 }
 
 async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().body(order("SO-77"))).await;
     db.insert(Row::outbox().body(order("SO-770"))).await;

@@ -201,7 +201,7 @@ async fn a_parked_row_is_not_parked_again(db: TestDatabase) {
 }
 
 async fn unpark_goes_back_to_the_schedule_from_before(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db

@@ -43,7 +43,7 @@ async fn generation(db: &TestDatabase) {
 }
 
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -78,7 +78,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
 }
 
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -112,7 +112,7 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
 }
 
 async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (table, row) in [
@@ -241,7 +241,7 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
 }
 
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox().failed(ERROR)).await;
@@ -618,7 +618,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
 }
 
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     generation(&db).await;
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();

@@ -24,7 +24,7 @@ on_every_era_and_e!(
 on_every_era_and_e!(always: what_keeps_a_due_row_from_being_claimed_is_reported);
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db
@@ -148,7 +148,7 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
 }
 
 async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut vanishing = Worker::start(&db).await;
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
@@ -183,7 +183,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
 }
 
 async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
         let held = db.insert(table.row().leased_by(live, "5m")).await;
@@ -248,7 +248,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
 }
 
 async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let inbox = db
         .insert(Row::inbox().column("stream_id", json!(null)))
         .await;

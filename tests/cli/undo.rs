@@ -524,7 +524,7 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
 }
 
 async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let promoted = db.insert(Row::outbox()).await.to_string();
@@ -573,7 +573,7 @@ async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
 }
 
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for table in messages(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
@@ -833,7 +833,7 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
 }
 
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
     let spent = || Row::outbox().attempts(12).failed("no");
     let steps: [(Row, &[&str]); 5] = [
@@ -1014,7 +1014,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
 }
 
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let plan = |operation: &str| {
         let plan = ["undo", operation, "--dry-run", "--reason", "r"];
         Whizbang::new(&db).args(plan).run().expect_status(0).stderr
@@ -1053,7 +1053,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
 }
 
 async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     for (version, later) in [(1, true), (3, false)] {
         let stream = Uuid::now_v7();
         let event = Uuid::now_v7();

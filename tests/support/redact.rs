@@ -1,142 +1,177 @@
-//! Makes output comparable by replacing values that vary between runs with placeholders.
+//! Makes the output of different runs comparable, while keeping its alignment.
+//!
+//! [`redact`] prepares a screen for its snapshot. [`for_comparison`] then masks the values that
+//! depend on how fast the test ran.
 
-/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`) and milliseconds
-/// (`[duration]`).
+use std::sync::LazyLock;
+
+use regex_lite::{Captures, Regex, escape};
+
+/// What differs between runs and machines, apart from ids, times and ages, with its placeholder.
+const ENVIRONMENT: [(&str, &str); 10] = [
+    (r"\btest_[0-9a-f]{32}\b", "[database]"),
+    (r"\brole_[0-9a-f]{32}\b", "[role]"),
+    (r"(?:/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
+    (r"/[\w/.-]*\.tmp[0-9A-Za-z]{6}", "[temp]"),
+    (
+        r"(port[= ]|\]:|127\.0\.0\.1:|localhost:)\d{4,5}\b",
+        "${1}[port]",
+    ),
+    (r"\b[0-9a-f]{64}\b", "[hash]"),
+    (
+        r"\bPostgreSQL \d+[\w.]*(?: \([^)]*\))?",
+        "PostgreSQL [version]",
+    ),
+    (r"\bera (?:A|B|C\+?|D|E\+?)([:,; ])", "era [era]$1"),
+    (r"\b[\w.-]+@HOST\b", "[actor]"),
+    ("VERSION", "[version]"),
+];
+
+/// Times and ages, with their masks.
+const TIMING: [(&str, &str); 5] = [
+    (TIME, "[time]"),
+    (r"\b\d+(?:\.\d+)? ?(?:ms|µs|us|ns)\b", "[span]"),
+    (r"\b\d+[dhm](?: \d+[hms])*\b", "[span]"),
+    (r"\b\d+s ago\b", "now"),
+    (r"\b\d+s\b", "[span]"),
+];
+
+const UUID: &str = r"(?i)\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b";
+const TIME: &str =
+    r"\b\d{4}-\d\d-\d\d[ T]\d\d:\d\d(?::\d\d)?(?:\.\d+)?(?:Z|[+-]\d\d(?::\d\d)?| UTC)?\b";
+
+/// Replaces ids, times and the details of the test's environment, without moving any column.
 pub fn redact(text: &str) -> String {
-    let mut ids: Vec<String> = Vec::new();
-    let mut result = String::new();
-    let mut rest = text;
-    let mut word_before = false;
-    while let Some(next) = rest.chars().next() {
-        let found = if word_before {
-            None
-        } else if let Some(length) = uuid_length(rest) {
-            let id = rest[..length].to_ascii_lowercase();
-            let number = ids
-                .iter()
-                .position(|known| *known == id)
-                .unwrap_or_else(|| {
-                    ids.push(id);
-                    ids.len() - 1
-                });
-
-            Some((length, format!("[uuid-{}]", number + 1)))
-        } else if let Some(length) = time_length(rest) {
-            Some((length, "[time]".to_owned()))
-        } else {
-            duration_length(rest).map(|length| (length, "[duration]".to_owned()))
-        };
-
-        if let Some((length, name)) = found {
-            result.push_str(&name);
-            rest = &rest[length..];
-            word_before = true;
-        } else {
-            result.push(next);
-            word_before = next.is_alphanumeric() || next == '_' || (next == '.' && word_before);
-            rest = &rest[next.len_utf8()..];
-        }
-    }
-
-    result
-}
-
-/// Matches a shape: `h` a hexadecimal digit, `d` a decimal digit, `_` a space or T, everything else
-/// itself.
-fn shape(text: &str, shape: &str) -> bool {
-    let bytes = text.as_bytes();
-    bytes.len() >= shape.len()
-        && shape.bytes().zip(bytes).all(|(wanted, byte)| match wanted {
-            b'h' => byte.is_ascii_hexdigit(),
-            b'd' => byte.is_ascii_digit(),
-            b'_' => matches!(byte, b' ' | b'T'),
-            _ => wanted == *byte,
+    static PATTERNS: LazyLock<[(Regex, &str); 10]> = LazyLock::new(|| {
+        let host = nix::unistd::gethostname().unwrap();
+        ENVIRONMENT.map(|(pattern, placeholder)| {
+            let pattern = pattern
+                .replace("VERSION", &escape(env!("CARGO_PKG_VERSION")))
+                .replace("HOST", &escape(&host.to_string_lossy()));
+            (Regex::new(&pattern).unwrap(), placeholder)
         })
-}
+    });
 
-fn ends_word(text: &str, length: usize) -> bool {
-    !text[length..].starts_with(|next: char| next.is_alphanumeric() || next == '_')
-}
-
-fn uuid_length(text: &str) -> Option<usize> {
-    let dashes = "hhhhhhhh-hhhh-hhhh-hhhh-hhhhhhhhhhhh";
-    (shape(text, dashes) && ends_word(text, dashes.len())).then_some(dashes.len())
-}
-
-fn digits(text: &str) -> usize {
-    text.bytes().take_while(u8::is_ascii_digit).count()
-}
-
-fn time_length(text: &str) -> Option<usize> {
-    let whole = "dddd-dd-dd_dd:dd:dd";
-    let mut length = if shape(text, whole) {
-        whole.len()
-    } else if shape(text, "dddd-dd-dd_dd:dd") {
-        "dddd-dd-dd_dd:dd".len()
-    } else {
-        return None;
-    };
-    if text[length..].starts_with('.') {
-        length += 1 + digits(&text[length + 1..]);
-    }
-
-    let zone = &text[length..];
-    length += if zone.starts_with('Z') {
-        1
-    } else if shape(zone, "+dd:dd") || shape(zone, "-dd:dd") {
-        6
-    } else if shape(zone, "+dd") || shape(zone, "-dd") {
-        3
-    } else if zone.starts_with(" UTC") {
-        4
-    } else {
-        0
+    let text = reset_times(&number_ids(text));
+    let redact_line = |line: &str| {
+        let mut line = line.trim_end().to_owned();
+        for (pattern, placeholder) in PATTERNS.iter() {
+            line = replace_in_columns(&line, pattern, placeholder);
+        }
+        line
     };
 
-    ends_word(text, length).then_some(length)
+    let lines: Vec<String> = text.lines().map(redact_line).collect();
+    lines.join("\n")
 }
 
-/// Matches only milliseconds and smaller units. Seconds and minutes come from the injected clock,
-/// so they are stable.
-fn duration_length(text: &str) -> Option<usize> {
-    let mut length = digits(text);
-    if length == 0 {
-        return None;
-    }
-    if text[length..].starts_with('.') {
-        length += 1 + digits(&text[length + 1..]);
-    }
-    if text[length..].starts_with(' ') {
-        length += 1;
+/// Numbers the ids in the order of their first appearance.
+fn number_ids(text: &str) -> String {
+    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(UUID).unwrap());
+
+    let mut seen: Vec<String> = Vec::new();
+    let numbered = PATTERN.replace_all(text, |found: &Captures| {
+        let id = found[0].to_ascii_lowercase();
+        let index = seen
+            .iter()
+            .position(|known| *known == id)
+            .unwrap_or_else(|| {
+                seen.push(id);
+                seen.len() - 1
+            });
+        format!("00000000-0000-0000-0000-{:012}", index + 1)
+    });
+    numbered.into_owned()
+}
+
+/// Sets each time to the start of the year 2000, in the format that it had.
+fn reset_times(text: &str) -> String {
+    static PATTERN: LazyLock<Regex> = LazyLock::new(|| Regex::new(TIME).unwrap());
+    const DATE: &str = "2000-01-01";
+
+    let reset = PATTERN.replace_all(text, |found: &Captures| {
+        let time_of_day = found[0][DATE.len()..].replace(|c: char| c.is_ascii_digit(), "0");
+        format!("{DATE}{time_of_day}")
+    });
+    reset.into_owned()
+}
+
+/// Replaces a pattern in each column of a line, and adjusts the padding before the next column.
+fn replace_in_columns(line: &str, pattern: &Regex, placeholder: &str) -> String {
+    static COLUMN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(.+?)(  +|$)").unwrap());
+
+    if !pattern.is_match(line) {
+        return line.to_owned();
     }
 
-    let unit = ["ms", "µs", "us", "ns"]
-        .into_iter()
-        .find(|unit| text[length..].starts_with(unit))?;
-    ends_word(text, length + unit.len()).then_some(length + unit.len())
+    let replaced = COLUMN.replace_all(line, |column: &Captures| {
+        let cell = pattern.replace_all(&column[1], placeholder);
+        if column[2].is_empty() {
+            return cell.into_owned();
+        }
+
+        let width = column[0].chars().count() - 2;
+        format!("{cell:width$}  ")
+    });
+    replaced.into_owned()
+}
+
+/// Masks the times and ages in a redacted screen.
+///
+/// A value whose length varies also moves the columns around it. Padding is therefore ignored in a
+/// paragraph that has such a value, and compared exactly everywhere else.
+pub fn for_comparison(redacted: &str) -> String {
+    static MASKS: LazyLock<[(Regex, &str); 5]> =
+        LazyLock::new(|| TIMING.map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask)));
+    static VARIES: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"\[(time|span|socket|temp|port|version|era|actor)\]|\bnow\b").unwrap()
+    });
+    static PADDING: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"(\S)  +").unwrap());
+
+    let mut masked = redacted.to_owned();
+    for (pattern, mask) in MASKS.iter() {
+        masked = pattern.replace_all(&masked, *mask).into_owned();
+    }
+
+    let paragraphs: Vec<_> = masked
+        .split("\n\n")
+        .map(|paragraph| {
+            if VARIES.is_match(paragraph) {
+                PADDING.replace_all(paragraph, "$1  ")
+            } else {
+                paragraph.into()
+            }
+        })
+        .collect();
+    paragraphs.join("\n\n")
 }
 
 #[test]
-fn values_that_differ_between_runs_become_placeholders() {
-    let text = "id 019a0c1e-0000-7000-8000-00000000000A on test_1 at 2026-11-30T19:18:01.123456Z, \
-                019a0c1e-0000-7000-8000-00000000000b, 019A0c1e-0000-7000-8000-00000000000a, \
-                2026-11-30 19:18:01+00 took 12.5 ms, 3ms; 10 rows, v1.2ms, 30 s, 2026-11-30";
-    assert_eq!(
-        redact(text),
-        "id [uuid-1] on test_1 at [time], [uuid-2], [uuid-1], [time] took [duration], [duration]; \
-         10 rows, v1.2ms, 30 s, 2026-11-30"
-    );
+fn redacting_keeps_the_columns_in_place() {
+    let screen = "\
+ID                                    SINCE                 ROLE                                   N
+019a0c1e-0000-7000-8000-00000000000A  2026-11-30T19:18:01Z  role_0123456789abcdef0123456789abcdef  1
+019a0c1e-0000-7000-8000-00000000000b  2026-11-30 19:18      postgres                               2
+019A0c1e-0000-7000-8000-00000000000a  2026-11-30            postgres                               3";
+
+    let expected = "\
+ID                                    SINCE                 ROLE                                   N
+00000000-0000-0000-0000-000000000001  2000-01-01T00:00:00Z  [role]                                 1
+00000000-0000-0000-0000-000000000002  2000-01-01 00:00      postgres                               2
+00000000-0000-0000-0000-000000000001  2026-11-30            postgres                               3";
+    assert_eq!(redact(screen), expected);
 }
 
 #[test]
-fn leaves_longer_words_alone() {
-    for text in [
-        "x019a0c1e-0000-7000-8000-00000000000a",
-        "12 msgs",
-        "µs",
-        "é 2026-11",
-        "5",
-    ] {
-        assert_eq!(redact(text), text);
-    }
+fn a_slow_run_has_the_same_screen_as_a_fast_one() {
+    let fast = "parked now by maria   in 5m      took 3ms\nheld 1m 2s ago, last: now";
+    let slow = "parked 3s ago by maria  in 4m 57s  took 12.5 ms\nheld 1m 5s ago, last: 2s ago";
+    assert_eq!(for_comparison(fast), for_comparison(slow));
+}
+
+#[test]
+fn a_column_that_moves_for_no_reason_is_a_difference() {
+    let aligned = "TABLE   ROWS\noutbox     3\n\nwaited 5m";
+    let misaligned = "TABLE   ROWS\noutbox  3\n\nwaited 5m";
+    assert_ne!(for_comparison(aligned), for_comparison(misaligned));
 }

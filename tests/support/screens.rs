@@ -1,70 +1,97 @@
-//! Pins what commands print: one snapshot for each test, with the exit code, stdout and stderr of
-//! each command.
+//! Compares what commands print with snapshots. A test has one snapshot, which shows each command
+//! line with its output.
 //!
 //! After a change of wording, run `INSTA_UPDATE=always cargo test -- --include-ignored` and review
 //! the diff.
 
-use std::fmt::Write;
+use std::fmt::Display;
 use std::path::Path;
-use std::sync::LazyLock;
 use std::thread;
 
-use regex_lite::Regex;
+use insta::{Comparator, Snapshot};
+use serde_json::Value;
 
 use super::command::Output;
-use super::redact::redact;
+use super::era::Era;
+use super::redact::{for_comparison, redact};
 
 /// The screens of one test. They are compared with the test's snapshot when this is dropped.
 pub struct Screens {
-    name: String,
-    transcript: String,
+    snapshot_name: String,
+    screens: Vec<String>,
 }
 
 impl Screens {
     /// For screens that are the same in every era that the test runs on.
     pub fn new() -> Self {
-        let name = test_name();
-        Self::named(
-            name.rsplit_once("::era_")
-                .map_or(&name, |(function, _)| function),
-        )
+        let (function, _) = current_test();
+        Self::named(function)
     }
 
-    /// For screens that differ between eras. Each era gets a snapshot.
-    pub fn per_era() -> Self {
-        Self::named(&test_name())
+    /// For screens that differ between eras. List the eras in which they change, oldest first.
+    ///
+    /// With `&[Era::D]`, the test has the snapshots `before_era_d` and `since_era_d`.
+    pub fn changing_in(changes: &[Era]) -> Self {
+        let (function, era) = current_test();
+        let era = era.expect("a test that runs on several eras");
+
+        let variant = match changes.iter().rfind(|change| **change <= era) {
+            Some(change) => format!("since_era_{}", change.letter()),
+            None => format!("before_era_{}", changes[0].letter()),
+        };
+        Self::named(format!("{function}.{variant}"))
     }
 
-    fn named(name: &str) -> Self {
+    fn named(snapshot_name: String) -> Self {
         Self {
-            name: name.to_owned(),
-            transcript: String::new(),
+            snapshot_name,
+            screens: Vec::new(),
         }
     }
 
+    /// Adds everything that a command printed.
     pub fn add(&mut self, output: &Output) {
-        let _ = writeln!(
-            self.transcript,
-            "$ whizbang {}\nexit {}",
-            output.args, output.status
+        self.add_sections(
+            output,
+            &[("stdout", &output.stdout), ("stderr", &output.stderr)],
         );
+    }
 
-        for (name, text) in [("stdout", &output.stdout), ("stderr", &output.stderr)] {
+    /// Adds only standard error. Use it if standard output is data that the test checks itself.
+    pub fn add_stderr(&mut self, output: &Output) {
+        self.add_sections(output, &[("stderr", &output.stderr)]);
+    }
+
+    /// Adds the prose in one field of a JSON report. `pointer` is a JSON pointer, such as
+    /// `/data/0/warnings`.
+    #[track_caller]
+    pub fn add_field(&mut self, output: &Output, pointer: &str) {
+        let report = output.json();
+        let field = report
+            .pointer(pointer)
+            .unwrap_or_else(|| panic!("no {pointer} in {report:#}"));
+        self.add_part(output, pointer, readable(field));
+    }
+
+    /// Adds a part of what a command printed or wrote. Use it only if the rest varies between runs.
+    pub fn add_part(&mut self, output: &Output, label: &str, text: impl Display) {
+        self.add_sections(output, &[(label, &text.to_string())]);
+    }
+
+    /// Adds text that doesn't come from one finished command, such as the body of a notification.
+    pub fn add_text(&mut self, label: &str, text: impl Display) {
+        self.screens
+            .push(format!("# {label}\n{}\n", text.to_string().trim_end()));
+    }
+
+    fn add_sections(&mut self, output: &Output, sections: &[(&str, &str)]) {
+        let mut screen = format!("$ whizbang {}\nexit {}\n", output.args, output.status);
+        for (label, text) in sections {
             if !text.is_empty() {
-                let _ = writeln!(self.transcript, "--- {name}\n{}", text.trim_end());
+                screen += &format!("--- {label}\n{}\n", text.trim_end());
             }
         }
-
-        self.transcript.push('\n');
-    }
-
-    /// Adds prose that is not a whole screen, such as a message in JSON or a part of a file.
-    pub fn add_text(&mut self, label: &str, text: impl std::fmt::Display) {
-        let _ = writeln!(
-            self.transcript,
-            "# {label}\n{}\n",
-            text.to_string().trim_end()
-        );
+        self.screens.push(screen);
     }
 }
 
@@ -73,93 +100,67 @@ impl Drop for Screens {
         if thread::panicking() {
             return;
         }
-        assert!(!self.transcript.is_empty(), "the test added no screen");
+        assert!(!self.screens.is_empty(), "the test added no screen");
 
-        let (folder, name) = self.name.split_once("::").unwrap_or(("", &self.name));
-        insta::with_settings!({
-            snapshot_path => Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots").join(folder),
-            prepend_module_to_snapshot => false,
-            omit_expression => true,
-        }, {
-            insta::assert_snapshot!(name.replace("::", "."), normalized(&self.transcript));
-        });
+        // The folders below `tests/snapshots` are the modules of the test.
+        let mut modules: Vec<&str> = self.snapshot_name.split("::").collect();
+        let name = modules.pop().unwrap();
+        let mut folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots");
+        folder.extend(modules);
+
+        let mut settings = insta::Settings::clone_current();
+        settings.set_snapshot_path(folder);
+        settings.set_prepend_module_to_snapshot(false);
+        settings.set_omit_expression(true);
+        settings.set_comparator(Box::new(IgnoringTiming));
+
+        let transcript = redact(&self.screens.join("\n"));
+        settings.bind(|| insta::assert_snapshot!(name, transcript));
     }
 }
 
-/// The test harness names each test's thread after the test.
-fn test_name() -> String {
-    thread::current()
+/// Lets a snapshot keep the ages of the run that recorded it, so that its columns line up.
+struct IgnoringTiming;
+
+impl Comparator for IgnoringTiming {
+    fn matches(&self, reference: &Snapshot, test: &Snapshot) -> bool {
+        let compared = |snapshot: &Snapshot| {
+            snapshot
+                .as_text()
+                .map(|text| for_comparison(&text.to_string()))
+        };
+        compared(reference) == compared(test)
+    }
+
+    fn dyn_clone(&self) -> Box<dyn Comparator> {
+        Box::new(Self)
+    }
+}
+
+/// Shows a string without quotes, and a list of strings with one on each line.
+fn readable(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Array(items) if !items.is_empty() && items.iter().all(Value::is_string) => {
+            let lines: Vec<String> = items.iter().map(readable).collect();
+            lines.join("\n")
+        }
+        _ => format!("{value:#}"),
+    }
+}
+
+/// The path of the running test function, and its era. Each test's thread is named after both.
+fn current_test() -> (String, Option<Era>) {
+    let thread = thread::current();
+    let name = thread
         .name()
         .filter(|name| *name != "main")
-        .expect("a test on a thread of its own")
-        .to_owned()
-}
+        .expect("a test on a thread of its own");
 
-/// What differs between runs and machines besides ids and times, with its replacement.
-const VARYING: [(&str, &str); 13] = [
-    (r"\btest_[0-9a-f]{32}\b", "[database]"),
-    (r"\brole_[0-9a-f]{32}\b", "[role]"),
-    (r"(/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
-    (r"/[\w/.-]*\.tmp[0-9A-Za-z]{6}", "[temp]"),
-    (
-        r"(port[= ]|\]:|127\.0\.0\.1:|localhost:)\d{4,5}\b",
-        "${1}[port]",
-    ),
-    (r"\b[0-9a-f]{64}\b", "[hash]"),
-    (
-        r"\bPostgreSQL \d+[\w.]*( \([^)]*\))?",
-        "PostgreSQL [version]",
-    ),
-    (r"\bera (A|B|C\+?|D|E\+?)([:,; ])", "era [era]$2"),
-    // Ages depend on how fast the test ran.
-    (r"\b\d+[dhm]( \d+[hms])*\b", "[span]"),
-    (r"\b\d+s ago\b", "now"),
-    (r"\b\d+s\b|\[duration\]", "[span]"),
-    // So do the widths of the columns that hold any of the above.
-    (r"(\S)  +", "$1  "),
-    (r" +$", ""),
-];
-
-fn normalized(transcript: &str) -> String {
-    static PATTERNS: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
-        let actor = format!(r"\b[\w.-]+@{}\b", regex_lite::escape(&host_name()));
-        let version = regex_lite::escape(env!("CARGO_PKG_VERSION"));
-        let own = [(actor.as_str(), "[actor]"), (version.as_str(), "[version]")];
-        own.into_iter()
-            .chain(VARYING)
-            .map(|(pattern, to)| (Regex::new(pattern).unwrap(), to))
-            .collect()
-    });
-
-    let line = |line: &str| {
-        PATTERNS
-            .iter()
-            .fold(line.to_owned(), |line, (pattern, to)| {
-                pattern.replace_all(&line, *to).into_owned()
-            })
-    };
-
-    redact(transcript)
-        .lines()
-        .map(line)
-        .collect::<Vec<_>>()
-        .join("\n")
-}
-
-fn host_name() -> String {
-    nix::unistd::gethostname()
-        .unwrap()
-        .to_string_lossy()
-        .into_owned()
-}
-
-#[test]
-fn a_slow_run_has_the_same_screen_as_a_fast_one() {
-    let fast = "parked now by maria   in 5m      waits for 1h\nheld 1m 2s ago, last: now";
-    let slow = "parked 3s ago by maria  in 4m 57s  waits for 1h 1m\nheld 1m 5s ago, last: 2s ago";
-    assert_eq!(normalized(fast), normalized(slow));
-    assert_eq!(
-        normalized(fast),
-        "parked now by maria  in [span]  waits for [span]\nheld [span] ago, last: now"
-    );
+    for era in Era::ALL {
+        if let Some(function) = name.strip_suffix(&format!("::era_{}", era.letter())) {
+            return (function.to_owned(), Some(era));
+        }
+    }
+    (name.to_owned(), None)
 }

@@ -50,7 +50,7 @@ fn without_os_error(stderr: &str) -> String {
 }
 
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let generation = ["--generation", GENERATION];
@@ -259,7 +259,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         &["replay", &dead, "--allow-lossy", "--allow-out-of-order"],
     ];
 
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut refused =
         |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
             for words in &verbs {

@@ -561,7 +561,7 @@ async fn lossy_plan(db: &TestDatabase) -> String {
 }
 
 async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let plan = lossy_plan(&db).await;
     let apply = |more: &[&str]| {
         Whizbang::new(&db)

@@ -177,7 +177,7 @@ async fn several_schemas_and_none_named(db: TestDatabase) {
 }
 
 async fn a_role_without_privileges(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;

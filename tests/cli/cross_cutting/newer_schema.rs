@@ -74,7 +74,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
 }
 
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     // A trigger that does what no known one does.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS

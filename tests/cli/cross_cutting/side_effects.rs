@@ -56,7 +56,7 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
 }
 
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     db.execute(&format!(
         "ALTER DATABASE {} SET track_counts = off",
         db.name()

@@ -118,7 +118,7 @@ fn explained(db: &TestDatabase, stream: Uuid) -> (Value, String, Vec<String>) {
 }
 
 async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let Service {
         owner,
         stream,
@@ -180,7 +180,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
 }
 
 async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let Service {
         owner,
         stream,

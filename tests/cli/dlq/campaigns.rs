@@ -32,7 +32,7 @@ fn held() -> Row {
 }
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let probe = db.insert(held()).await;
     let other = db.insert(held()).await;
     let before = run(&db, &["dlq", "campaigns", "-o", "json"])
@@ -140,7 +140,7 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
 }
 
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(held()).await;
     db.insert(held().occurrence_of(schedule, 1)).await;

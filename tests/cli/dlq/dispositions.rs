@@ -168,7 +168,7 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
 }
 
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
     assert_eq!(state(&db, id).await, (2, 0));
@@ -189,7 +189,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
 }
 
 async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
@@ -222,7 +222,7 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
 }
 
 async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let by_operator = db.insert(DeadLetter::outbox()).await;
     let by_service = db.insert(DeadLetter::outbox().status(4)).await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
@@ -788,7 +788,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
 }
 
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let other = db
         .insert(DeadLetter::inbox().source(message).at("-2h"))
@@ -1039,7 +1039,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
 }
 
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db
         .insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z"))
         .await

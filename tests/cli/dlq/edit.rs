@@ -224,7 +224,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
 }
 
 async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     let before = letter(&db, id).await;
     let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
@@ -482,7 +482,7 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
 }
 
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::alone()).await;
     let before = db.checksum_wh_tables().await;
     let output = edit(&db, id, &["--body", "-", "--dry-run"])

@@ -60,7 +60,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 }
 
 async fn csv_round_trips_exactly(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = whole(&db, "csv");

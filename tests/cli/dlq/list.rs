@@ -314,7 +314,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 }
 
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let deploy = if db.era() >= Era::D {
         "held-until-campaign"
     } else {
@@ -503,7 +503,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let good = db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::inbox()).await;
     db.execute(&format!(

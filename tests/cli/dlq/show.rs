@@ -104,7 +104,7 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
 }
 
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = |reason| {
         DeadLetter::outbox()
             .reason(reason)
@@ -212,7 +212,7 @@ async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
 }
 
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let show = || {
         data(
@@ -264,7 +264,7 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
 }
 
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = DeadLetter::outbox;
     let later = db
         .insert(letter().column("next_recovery_at", time("2h")).reason(2))
@@ -434,7 +434,7 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
 }
 
 async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db
         .insert(DeadLetter::outbox().column("source_table", "wh_archive"))
         .await;
@@ -585,7 +585,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
 }
 
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     for words in [
         ["dlq", "list"],
         ["dlq", "due"],

@@ -73,7 +73,7 @@ fn detail<'a>(message: &'a Value, what: &str) -> &'a str {
 }
 
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let gone = db.insert(Row::gone_instance()).await;
     let live = db.insert(Row::live_instance()).await;
     for table in WorkTable::ALL {
@@ -114,7 +114,7 @@ async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
 }
 
 async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = Uuid::now_v7();
     db.insert(
         Row::outbox()
@@ -367,7 +367,7 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
 }
 
 async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let waiting = db
@@ -403,7 +403,7 @@ async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
 }
 
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     if db.era() == Era::B {
         // The column is not null there: an event always has its body.
@@ -673,7 +673,7 @@ async fn odd_work_rows_are_shown(db: TestDatabase) {
 }
 
 async fn a_lease_without_an_end_is_said_to_end_never(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let worker = Worker::start(&db).await;
     let gone = Uuid::now_v7();
     for (holder, steal) in [(gone, ""), (worker.instance(), " --steal")] {

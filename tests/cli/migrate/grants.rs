@@ -135,7 +135,7 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
 }
 
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let (_, url) = granted(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11))
@@ -205,7 +205,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
 }
 
 async fn a_reader_can_change_nothing(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let (_, url) = granted(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();

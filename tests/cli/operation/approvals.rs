@@ -190,7 +190,7 @@ async fn a_small_change_needs_no_approval() {
 }
 
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::of(db, 3).await;
     let policy = [
         "policy", "set", "replay", "--over", "2", "--reason", "r", "--yes",

@@ -342,7 +342,7 @@ fn status_text(output: &str) -> &str {
 }
 
 async fn the_screen_begins_with_what_is_to_be_done(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let verdict = || {
         record(&db, "overview")["verdict"]
             .as_str()
@@ -438,7 +438,7 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
 }
 
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
 
     // Throttled, which the service tries again.
@@ -595,7 +595,7 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
 }
 
 async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
 

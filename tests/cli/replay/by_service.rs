@@ -187,7 +187,7 @@ async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: 
 }
 
 async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
         // The one recovery that the service's policy has for it is used up.
@@ -596,7 +596,7 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
 }
 
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let message = db.insert(Row::outbox().parked()).await;
     let words = [
         "promote",

@@ -203,7 +203,7 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
 }
 
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     for db in [&db, &other] {

@@ -32,7 +32,7 @@ async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
 }
 
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
@@ -80,7 +80,7 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
 }
 
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
@@ -116,7 +116,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
 }
 
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     let letter = dead_event(&db, first, stream).await;
@@ -199,7 +199,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
 }
 
 async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let [first, second] = ids();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(first)).await;

@@ -375,7 +375,7 @@ async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
 }
 
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::alone()).await.to_string();
     let hold = [
         "dlq",
@@ -416,7 +416,7 @@ async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
 }
 
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::alone()).await;
     done(&db, letter, &[]);
 
@@ -608,7 +608,7 @@ async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
 }
 
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::alone()).await;
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters")
         .await;
@@ -649,7 +649,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
 }
 
 async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
     let dead = || DeadLetter::alone().source(message).error(text);
@@ -779,7 +779,7 @@ async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
 }
 
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let event = Uuid::now_v7();
     db.insert(

@@ -193,7 +193,7 @@ async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestData
 }
 
 async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let (item, second, third) = replay_without_a_gap(&db).await;
     assert_eq!(item["after"]["placed"], "tail");
     screens.add_text("warnings", &item["warnings"]);
@@ -201,7 +201,7 @@ async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
 }
 
 async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let waiting = db.insert(Row::outbox().stream(stream).at("-5m")).await;
     let random =

@@ -184,7 +184,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
 }
 
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut kept = Vec::new();
     for table in WorkTable::replayed(db.era()) {
         let stream = Uuid::now_v7();
@@ -292,7 +292,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 }
 
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let stream = Uuid::now_v7();
     let event = Row::stored_event(stream, 1)
@@ -379,7 +379,7 @@ async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
 
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     db.insert(Row::earlier_event_of_the_type()).await;
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = |name: &str| {
         DeadLetter::inbox()
             .source(Uuid::now_v7())

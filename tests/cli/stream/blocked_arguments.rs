@@ -76,7 +76,7 @@ async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
 }
 
 async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked())
         .await;

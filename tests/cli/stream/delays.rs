@@ -16,7 +16,7 @@ on_every_era!(always: a_message_that_starves_the_inbox_is_named);
 on_eras!([era_c C, era_d D, era_e_plus EPlus] messages_that_are_late_to_be_grouped_are_named);
 
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let row = Row::outbox()

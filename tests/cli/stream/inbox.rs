@@ -142,7 +142,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
 
 /// Each cause that an inbox row may have, in words: what the row does, and why.
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let alive = |row: Row| row.column("last_heartbeat_at", time("1h"));
     let gone = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-9m");

@@ -120,7 +120,7 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let other = Uuid::now_v7();
     let odd = db

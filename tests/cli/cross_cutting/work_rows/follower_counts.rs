@@ -25,7 +25,7 @@ const SLOW_COUNTS: &str = "
                            GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     db.execute(SLOW_COUNTS).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();

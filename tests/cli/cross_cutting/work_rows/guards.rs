@@ -57,7 +57,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
 }
 
 async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
 
@@ -298,7 +298,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
 }
 
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
         for verb in VERBS {

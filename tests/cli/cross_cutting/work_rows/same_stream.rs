@@ -51,7 +51,7 @@ fn warnings(output: &Output) -> Vec<String> {
 }
 
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
         let [first, second] = stream(&db, || row().parked(), row).await;
         let promote = ["promote", &first, &second, "--generation", "g"];
@@ -73,7 +73,7 @@ async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDat
 }
 
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     let [first, second] = stream(&db, || Row::outbox().parked(), Row::outbox).await;
     db.execute(&format!(

@@ -66,7 +66,7 @@ fn word(table: WorkTable) -> String {
 }
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let owner = db.insert(live_instance()).await;
     let other = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;

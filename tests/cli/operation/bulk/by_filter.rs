@@ -220,7 +220,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
 }
 
 async fn warnings_are_reported_by_kind(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     for count in 1..=3 {
         let row = DeadLetter::outbox()
             .message_type("Bulk.Placed")
@@ -297,7 +297,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
 }
 
 async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let mut ids = Vec::new();
     for nth in 0..12 {
         let error = [
@@ -325,7 +325,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
 }
 
 async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
 

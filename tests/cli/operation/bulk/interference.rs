@@ -70,7 +70,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
 }
 
 async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     fill(&db, 30).await;
     let operation = plan(&db);
     let holder = hold(&db, STREAMS).await;
@@ -175,7 +175,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
 }
 
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     fill(&db, 20).await;
     db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()")
         .await;

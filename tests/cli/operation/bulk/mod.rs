@@ -713,7 +713,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
 }
 
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     fill(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
@@ -781,7 +781,7 @@ fn warnings_and_objections(plan: &Output) -> String {
 }
 
 async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     fill(&db, 4).await;
     db.execute(
         "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$

@@ -569,7 +569,7 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 }
 
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
-    let mut screens = Screens::per_era();
+    let mut screens = Screens::new();
     fill(&db, 3).await;
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
